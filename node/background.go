@@ -7,6 +7,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/machine"
+	"paxos/node/internal/rank"
 	"paxos/protocol"
 )
 
@@ -20,7 +21,9 @@ type background struct {
 	limits machine.Limits
 
 	checkpointing bool          // the worker has a checkpoint to write
+	queuedAt      protocol.Time // when it got that checkpoint
 	frozenAt      protocol.Time // when the state was last frozen for a checkpoint
+	pauses        pauses
 	pace          pace
 	intake        intake
 	tidying       tidying
@@ -44,7 +47,8 @@ func (b *background) tick(now protocol.Time) error {
 	return nil
 }
 
-func (b *background) endTurn(ctx context.Context, _ protocol.Time) error {
+func (b *background) endTurn(ctx context.Context, now protocol.Time) error {
+	b.pace.observe(now, b.machine.List.Length())
 	b.offer()
 	return b.waitForCheckpoint(ctx)
 }
@@ -125,8 +129,7 @@ func (b *background) offerMove() bool {
 	if at := b.nextMove(); at == 0 || at > b.now() {
 		return false
 	}
-	b.pace.moving = true
-	b.worker.jobs <- job{move: true}
+	b.worker.jobs <- job{move: true, step: b.pace.begin(b.now())}
 	return true
 }
 
@@ -158,7 +161,7 @@ func (b *background) offerRepair() bool {
 func (b *background) beginCheckpoint() {
 	now := b.now()
 	pending := b.machine.Pending() // before Freeze resets it
-	b.pace.delay(now, atHighRate(pending))
+	b.pace.checkpointed(now, pending)
 	j := job{noTransfer: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
 	// Only this goroutine changes the state, and it does so before the records of a change are written.
 	// So the frozen state reflects every record before Covered, even while a commit runs.
@@ -177,6 +180,8 @@ func (b *background) write(j job) {
 		return
 	}
 	b.checkpointing = true
+	b.queuedAt = b.now()
+	b.order.Enter(rank.Writes) // from here on, so that a move before it has this rank
 	b.tidying.last = false
 	b.worker.jobs <- j
 }
@@ -202,6 +207,7 @@ func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 	b.o.environment.scheduler.beforeWait(b.worker.workNext)
 	select {
 	case res := <-b.worker.results:
+		b.expectPauses()
 		if err := b.onWorkResult(res); err != nil {
 			return false, err
 		}
@@ -218,6 +224,7 @@ func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 // collect begins a turn. It handles the results of the other goroutines, and returns their failure, if any.
 func (b *background) collect() error {
 	b.turnNow = false
+	b.expectPauses()
 	for {
 		select {
 		case res := <-b.worker.results:
@@ -230,10 +237,23 @@ func (b *background) collect() error {
 	}
 }
 
+// expectPauses makes the proposer patient with members whose checkpoints are as slow as this process's.
+func (b *background) expectPauses() {
+	if b.machine.Proposer == nil {
+		return
+	}
+	now := b.now()
+	if b.checkpointing {
+		b.pauses.measured(now, now.Sub(b.queuedAt))
+	}
+	b.machine.Proposer.ExpectPauses(b.pauses.expected(now))
+}
+
 // onWorkResult handles the result of a job.
 func (b *background) onWorkResult(res result) error {
 	if res.frozen != nil {
 		b.checkpointing = false
+		b.order.Leave(rank.Writes)
 	}
 	b.pace.backlog = res.backlog
 	if res.transfer != 0 {
@@ -250,7 +270,8 @@ func (b *background) onWorkResult(res result) error {
 	case res.repair != nil:
 		b.integrity.repairer.Done(b.now(), res.repair)
 	case res.move:
-		b.pace.moved(b.now(), res.moved)
+		now := b.now()
+		b.pace.moved(now, res.moved, b.order.Rest(rank.Move, now.Sub(b.pace.began)))
 	case res.rejected != nil:
 		b.rejected(res.rejected)
 		b.machine.RejectTransfer(b.now(), res.transfer)

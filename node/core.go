@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/machine"
 	"paxos/node/internal/messages"
 	"paxos/node/internal/meter"
+	"paxos/node/internal/rank"
 	"paxos/node/internal/repair"
 	"paxos/protocol"
 	"paxos/storage"
@@ -27,6 +28,7 @@ type core struct {
 	in      *messages.Inbox
 	out     *messages.Outbox
 	disk    *groupcommit.Committer
+	order   *rank.Order
 
 	background *background
 	integrity  *integrity
@@ -64,6 +66,7 @@ func openCore(o *Options, w wiring) (*core, error) {
 		failure: newFailure(o.Transport.Wake),
 		meter:   meter.New(o.environment.now, o.proposes()),
 		in:      messages.NewInbox(o.Transport, o.Cluster, o.Self),
+		order:   rank.NewOrder(o.environment.date),
 	}
 	c.in.OnHeartbeat = w.onHeartbeat
 	restored, err := c.openStore()
@@ -129,6 +132,8 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		Store: c.store,
 		Commit: func(s *storage.Store, b *storage.Batch) error {
 			defer upkeep.request()
+			c.order.Enter(rank.Writes)
+			defer c.order.Leave(rank.Writes)
 			return c.meter.Commit(s, b)
 		},
 		Durable: o.environment.watch.Durable,
@@ -137,7 +142,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		Yield:   o.environment.scheduler.yield,
 	})
 	peers := catchup.NewServer(catchup.Config{
-		Store: c.store, Send: c.out.Send, Fail: c.failure.fail, Now: c.now,
+		Store: c.store, Order: c.order, Send: c.out.Send, Fail: c.failure.fail, Now: c.now,
 		WindowBytes: o.Transport.Window(), PageBytes: c.sizes.Page, PieceBytes: c.sizes.Piece,
 	})
 	worker := newWorker(workerConfig{

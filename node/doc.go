@@ -35,7 +35,7 @@
 //   - core.go and open.go: the parts that every process has, and how they are put together;
 //   - loop.go: one turn, and the interface of a component; run.go: the start and the end;
 //   - the components: calls.go, reporter.go, feed.go, integrity.go, recorder.go, background.go (with
-//     worker.go, move.go and tidy.go), space.go, role_server.go, role_datagram.go (with contact.go), once.go and load.go;
+//     worker.go, move.go, pause.go and tidy.go), space.go, role_server.go, role_datagram.go (with contact.go), once.go and load.go;
 //   - server*.go, observer.go and process*.go: the ways to use the loop;
 //   - client*.go: the loop of a client, which has no store;
 //   - survey.go: the loop that asks the multicast roles for their state.
@@ -52,6 +52,10 @@
 // The disk goroutine releases the messages of a group only when the store has reported its records as durable (rule 1).
 // One fdatasync therefore covers every vote that arrived during the previous
 // one. The loop itself never waits for the log.
+//
+// # A busy disk
+//
+// Readers, peers that catch up and the move give way to the log and to checkpoints (internal/rank).
 //
 // # Damage
 //

@@ -2,6 +2,7 @@ package node
 
 import (
 	"paxos/internal/core/section"
+	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -16,12 +17,33 @@ type engine struct {
 // Chunk implements list.ChunkSource for Views. If the chunk is damaged, it waits a few seconds for
 // the repair. If the error is a *storage.Damage, the repair continues, and a later call may succeed.
 func (e engine) Chunk(n uint64) ([]byte, error) {
-	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.Chunk(n) })
+	return e.read(func() ([]byte, error) { return e.loop.store.Chunk(n) })
+}
+
+// read reads a part of the store in its turn, and again after a repair.
+func (e engine) read(part func() ([]byte, error)) ([]byte, error) {
+	return e.loop.integrity.readRepaired(func() ([]byte, error) {
+		defer e.beginRead()()
+		return part()
+	})
+}
+
+// beginRead is rank.Order.BeginRead for the callers of this process.
+func (e engine) beginRead() (end func()) {
+	if e.loop.o.servesReaders() {
+		return e.loop.order.BeginRead(rank.Readers)
+	}
+	return e.loop.order.BeginRead(rank.CatchUp)
 }
 
 // Sections lets a View read a part of a chunk; see section.Source.
 func (e engine) Sections(at section.Place, use func(section.Section) bool) bool {
-	return e.loop.store.ReadSections(at, use)
+	end := e.beginRead()
+	defer end()
+	return e.loop.store.ReadSections(at, func(s section.Section) bool {
+		end() // use may read another section
+		return use(s)
+	})
 }
 
 // Images returns the images of the node's store.
@@ -30,7 +52,7 @@ func (e engine) Images() storage.Images { return e.loop.store.Images() }
 // ImagePiece returns a piece of an image as encoded
 // by list.EncodePiece, or nil if it no longer exists. Damage is handled as in Chunk.
 func (e engine) ImagePiece(generation, number uint32) ([]byte, error) {
-	return e.loop.integrity.readRepaired(func() ([]byte, error) { return e.loop.store.ImagePiece(generation, number) })
+	return e.read(func() ([]byte, error) { return e.loop.store.ImagePiece(generation, number) })
 }
 
 // HoldImage keeps the newest image, and the chunks behind it, from

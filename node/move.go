@@ -16,6 +16,9 @@ import (
 // The move must not delay new values, so it runs in short steps between checkpoints, and new and
 // moved values together stay below highRate. Under a heavier load the backlog grows, but only while
 // it is smaller than the free space on the disk. From then on, each checkpoint waits for the move.
+//
+// Within that rate, the move keeps up with the new values. Shrinking a backlog is not urgent, so
+// it goes at lowRate while values arrive, and gives way to all other work on a busy disk.
 
 // highRate is the rate of values, in bytes per second, from which the work in the background would
 // take a large part of a core and slow down the cluster.
@@ -55,10 +58,23 @@ type pace struct {
 	backlog int64         // in bytes, after the worker's last job
 	at      protocol.Time // no step begins earlier
 	moving  bool
+	began   protocol.Time // of the last step
+
+	owed       uint64        // bytes that the move needs to keep up with the last checkpoint
+	restsUntil protocol.Time // while nothing is owed, no step begins earlier
+
+	length  uint64        // of the list
+	grownAt protocol.Time // when that last changed
 }
 
-// longestPause limits how delays add up, so that the move continues soon after a heavy load.
-const longestPause = 200 * time.Millisecond
+const (
+	// longestPause limits how delays add up, so that the move continues soon after a heavy load.
+	longestPause = 200 * time.Millisecond
+	// lowRate is how fast a backlog shrinks while values arrive, in bytes per second.
+	lowRate = 4 << 20
+	// idleAfter is how long after the last new value that limit ends.
+	idleAfter = time.Second
+)
 
 // delay postpones the next step by d.
 func (p *pace) delay(now protocol.Time, d time.Duration) {
@@ -66,13 +82,53 @@ func (p *pace) delay(now protocol.Time, d time.Duration) {
 	p.at = min(max(p.at, now).Add(d), latest)
 }
 
-// moved records the end of a step.
-func (p *pace) moved(now protocol.Time, bytes uint64) {
+// observe records the length of the list.
+func (p *pace) observe(now protocol.Time, length uint64) {
+	if length != p.length {
+		p.length = length
+		p.grownAt = now
+	}
+}
+
+// checkpointed records that a checkpoint takes new values of this size.
+func (p *pace) checkpointed(now protocol.Time, bytes uint64) {
+	p.owed = bytes
+	p.delay(now, atHighRate(bytes))
+}
+
+// gentle reports whether a step would only shrink the backlog, and new values may meet it.
+func (p *pace) gentle(now protocol.Time) bool { return p.owed == 0 && now.Sub(p.grownAt) < idleAfter }
+
+// begin records the start of a step, and returns its limit.
+func (p *pace) begin(now protocol.Time) stepLimit {
+	p.moving = true
+	p.began = now
+	if p.gentle(now) {
+		return shortStep
+	}
+	return fullStep
+}
+
+// moved records the end of a step. rest is what other work on a busy disk needs after it.
+func (p *pace) moved(now protocol.Time, bytes uint64, rest time.Duration) {
 	p.moving = false
 	if bytes == 0 {
 		p.delay(now, longestPause)
 	}
 	p.delay(now, atHighRate(bytes))
+	if p.gentle(now) {
+		rest = max(rest, time.Duration(bytes)*time.Second/lowRate)
+	}
+	p.restsUntil = now.Add(rest)
+	p.owed -= min(p.owed, bytes)
+}
+
+// next returns when the next step may begin.
+func (p *pace) next() protocol.Time {
+	if p.owed > 0 {
+		return p.at
+	}
+	return max(p.at, p.restsUntil)
 }
 
 // nextMove returns when the next step is due, or 0 if there is none or the worker is busy.
@@ -80,7 +136,7 @@ func (b *background) nextMove() protocol.Time {
 	if b.pace.backlog == 0 || b.pace.moving || b.checkpointing || b.worker.waits() {
 		return 0
 	}
-	return max(b.pace.at, 1)
+	return max(b.pace.next(), 1)
 }
 
 // limitBacklog shortens a backlog that exceeds the spare space on the disk. Moving a long
@@ -89,7 +145,7 @@ func (w *worker) limitBacklog() error {
 	backlog := w.store.Backlog()
 	if backlog > 0 {
 		for most := max(w.backlog-stepBytes, w.spare()); backlog > most; backlog = w.store.Backlog() {
-			if bytes, err := w.moveOldest(); bytes == 0 || err != nil {
+			if bytes, err := w.moveOldest(fullStep); bytes == 0 || err != nil {
 				return err
 			}
 		}
@@ -103,14 +159,14 @@ const longBacklog = 64 << 20
 
 // moveStep is a step of the move. It does nothing while another process reads the
 // store: the segments could only be dropped by ending that process's view.
-func (w *worker) moveStep() (bytes uint64, err error) {
+func (w *worker) moveStep(limit stepLimit) (bytes uint64, err error) {
 	if w.store.Pinned() {
 		return 0, nil
 	}
 	if w.hurried = w.store.Backlog() > longBacklog; w.hurried {
 		w.store.EvictDatabase()
 	}
-	bytes, err = w.moveOldest()
+	bytes, err = w.moveOldest(limit)
 	w.backlog = min(w.backlog, w.store.Backlog())
 	return bytes, err
 }
@@ -122,11 +178,23 @@ const (
 	stepChunks  = 256
 )
 
+// stepLimit is the size at which a step ends, in bytes.
+type stepLimit struct {
+	values  uint64
+	written int
+}
+
+var (
+	fullStep = stepLimit{values: stepBytes, written: stepWritten}
+	// A vote that meets a step waits for the step's sync, which takes longer the more was written.
+	shortStep = stepLimit{values: stepBytes / 4, written: stepWritten / 4}
+)
+
 // moveOldest compresses the oldest chunks of the backlog and moves them
 // to the database in one transaction. It returns their uncompressed size.
 //
 // The copies are written before the log is freed. So it moves nothing if they would take the space for a trim.
-func (w *worker) moveOldest() (bytes uint64, err error) {
+func (w *worker) moveOldest(limit stepLimit) (bytes uint64, err error) {
 	if w.optional() < w.unmoved { // or the same chunks would be compressed again and again
 		return 0, nil
 	}
@@ -154,7 +222,7 @@ func (w *worker) moveOldest() (bytes uint64, err error) {
 		read.Bytes = data
 		decoded.Bytes = raw
 		chunks = append(chunks, w.encoded(number, raw))
-		if bytes += uint64(len(raw)); bytes >= stepBytes || len(w.buffer) >= stepWritten {
+		if bytes += uint64(len(raw)); bytes >= limit.values || len(w.buffer) >= limit.written {
 			break
 		}
 	}

@@ -86,10 +86,58 @@ func TestOldValuesMoveOnlyWithWhatNewOnesLeaveOfTheHighRate(t *testing.T) {
 	if backlog < 18<<20 {
 		t.Fatalf("a backlog of %d bytes after 20 MiB at once: values moved during the load", backlog)
 	}
+	l.w.pass(longestPause - time.Millisecond)
+	if l.backlog() != backlog {
+		t.Errorf("values moved within %s of the load", l.w.now.Sub(began))
+	}
+	l.w.pass(idleAfter - longestPause)
+	backlog, began = l.backlog(), l.w.now
 	l.catchUp()
-	least := atHighRate(uint64(backlog) - 2*stepBytes)
-	if took := l.w.now.Sub(began); took < longestPause+least || took > 2*(longestPause+least) {
-		t.Errorf("%d bytes moved in %s of simulated time, want a little more than %s", backlog, took, longestPause+least)
+	least := atHighRate(uint64(backlog) - stepBytes)
+	if took := l.w.now.Sub(began); backlog < 2*stepBytes || took < least || took > 2*(longestPause+least) {
+		t.Errorf("%d bytes moved in %s of simulated time, want a little more than %s", backlog, took, least)
+	}
+}
+
+func TestABacklogShrinksInShortStepsAtTheLowRateWhileValuesArrive(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	l.burst(20)
+	l.w.pass(2 * longestPause) // the move has kept up with the last checkpoint
+	before, transactions := l.backlog(), l.process.loop.store.Stats().Transactions
+	for range 20 {
+		l.values = append(l.values, "new")
+		l.w.appendAll([]string{"new"})
+		l.w.pass(100 * time.Millisecond)
+	}
+	moved, steps := before-l.backlog(), int64(l.process.loop.store.Stats().Transactions-transactions)
+	if moved < lowRate || moved > 3*lowRate || moved > steps*stepBytes/2 {
+		t.Errorf("%d bytes moved in %d steps within 2 s", moved, steps)
+	}
+	l.catchUp()
+}
+
+func TestTheMoveKeepsUpWithValuesThatArriveFasterThanTheLowRate(t *testing.T) {
+	l := newShortLog(t, 1<<30, false)
+	for range 24 {
+		l.burst(1)
+		l.w.pass(time.Second / 12)
+	}
+	if backlog := l.backlog(); backlog > stepBytes {
+		t.Errorf("a backlog of %d bytes after 2 s with 12 MiB each", backlog)
+	}
+	l.catchUp()
+}
+
+func TestTheMoveRestsForOtherWorkUnlessItMustKeepUp(t *testing.T) {
+	now := protocol.Time(time.Minute)
+	var p pace
+	p.moved(now, stepBytes, time.Second)
+	if got := p.next().Sub(now); got != time.Second {
+		t.Errorf("the next step is due after %v, want the rest of 1 s", got)
+	}
+	p.checkpointed(now, 1<<20)
+	if got := p.next().Sub(now); got > longestPause {
+		t.Errorf("the next step is due %v after a checkpoint", got)
 	}
 }
 
@@ -132,7 +180,7 @@ func TestTheMoveLeavesTheSpaceForATrim(t *testing.T) {
 
 func TestALargeStepIsFollowedByItsWholePause(t *testing.T) {
 	var p pace
-	p.moved(1, highRate)
+	p.moved(1, highRate, 0)
 	p.delay(2, time.Millisecond)
 	if want := protocol.Time(1).Add(time.Second); p.at != want {
 		t.Errorf("the next step is due at %v, want %v", p.at, want)
@@ -192,6 +240,7 @@ func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	l.burst(12)
 	stats := func() storage.Stats { return l.process.loop.store.Stats() }
+	l.w.now = l.w.now.Add(idleAfter) // steps are shorter while values arrive
 	before := stats().Transactions
 	l.catchUp()
 	if n := stats().Transactions - before; n < 2 || n > 4 {
@@ -209,7 +258,7 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 	var moved uint64
 	runtime.ReadMemStats(&before)
 	for range 10 {
-		bytes, err := l.process.loop.background.worker.moveStep()
+		bytes, err := l.process.loop.background.worker.moveStep(fullStep)
 		must(t, err)
 		moved += bytes
 	}

@@ -61,6 +61,7 @@ type job struct {
 	noTransfer bool            // no transfer was in progress when the state was frozen
 	hurried    bool            // values arrive so fast that they are compressed quickly; see hurries
 	move       bool            // move old values from the log to the database
+	step       stepLimit       // of that move
 	repair     *repair.Work
 	tidy       bool                   // give back the space of trimmed chunks
 	sweep      *sweep.Step            // also with a checkpoint, after which its chunks leave the memory
@@ -146,7 +147,7 @@ func (w *worker) work(j job) bool {
 		}
 	case j.tidy: // all of its work follows below
 	case j.move:
-		res.moved, err = w.moveStep()
+		res.moved, err = w.moveStep(j.step)
 	default:
 		res.rejected, err = w.do(j)
 	}

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
+	"paxos/internal/base/scratch"
 	"paxos/internal/core/section"
 	"paxos/list"
 	"paxos/protocol"
@@ -78,15 +78,10 @@ func deleteIndexes(tx kv.Tx, last []byte) error {
 	return deleteAll(tx, BucketSections, keys)
 }
 
-// maxSectionReads limits the sections that are read at a time. Each read takes a thread, and may open a file.
-const maxSectionReads = 16
-
-// sectionSlots is the semaphore for that limit, which applies to the process.
-var sectionSlots = make(chan struct{}, maxSectionReads)
-
-var sectionBuffers = sync.Pool{New: func() any { return new(section.Buffer) }}
+var sectionBuffers scratch.Pool[section.Buffer]
 
 // ReadSections is section.Source.Sections. It reports no error, and never ends the store.
+// The disk is read before the first call of use. The caller limits how many reads run at a time.
 func (s *Store) ReadSections(at section.Place, use func(section.Section) bool) bool {
 	found := s.readSections(at, use)
 	if found {
@@ -100,14 +95,12 @@ func (s *Store) readSections(at section.Place, use func(section.Section) bool) b
 		return false
 	}
 	var place section.Location
-	sectionSlots <- struct{}{}
-	buffer := sectionBuffers.Get().(*section.Buffer)
+	buffer := sectionBuffers.Get()
 	defer sectionBuffers.Put(buffer)
 	err := s.tryView(func(tx kv.Tx) (err error) {
 		place, err = s.loadSections(tx, at, buffer)
 		return err
 	})
-	<-sectionSlots // before use, which may read another section
 	return err == nil && place.Open(buffer, use)
 }
 

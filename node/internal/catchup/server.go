@@ -7,6 +7,7 @@ import (
 
 	"paxos/internal/core/fetch"
 	"paxos/learner"
+	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -24,6 +25,7 @@ type Request struct {
 // Config configures a Server.
 type Config struct {
 	Store *storage.Store
+	Order *rank.Order
 	Send  func([]protocol.Send)
 	Fail  func(error) // called when the store has failed
 	Now   func() protocol.Time
@@ -134,6 +136,7 @@ func (s *Server) answer(out *protocol.Output, r Request) int {
 	if r.Fetch != nil {
 		answers = s.pieces
 	}
+	defer s.cfg.Order.BeginRead(rank.CatchUp)()
 	bytes, err := answers(out, r)
 	if err != nil {
 		s.cfg.Fail(fmt.Errorf("serve %s %d: %w", r.From.Role, r.From.ID, err))
