@@ -56,6 +56,9 @@ func (b *background) endTurn(ctx context.Context, now protocol.Time) error {
 func (b *background) deadline() protocol.Time { return earliest(b.nextMove(), b.nextTidy()) }
 
 func (b *background) stop() {
+	if b.checkpointing { // after a failure; the last answers to peers must not rest for it
+		b.order.Leave(rank.Writes)
+	}
 	close(b.worker.jobs)
 	b.peers.Close()
 }

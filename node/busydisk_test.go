@@ -10,7 +10,11 @@ import (
 	"time"
 
 	"paxos/internal/core/section"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/disklock"
+	"paxos/internal/sys/platform"
+	"paxos/node/internal/catchup"
+	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -143,6 +147,31 @@ func TestReadersOnBusyDisksDoNotStopTheCluster(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestTheLogAndAPeersRequestOutrankReaders(t *testing.T) {
+	inSimulatedTime(t, 3, func(t *testing.T, c *testCluster) {
+		b := startBusyServers(t, c)
+		loop := b.servers[2].loop
+		check := func(when string, want bool) {
+			time.Sleep(10 * time.Millisecond)
+			if got := loop.order.Rest(rank.Readers, time.Second) > 0; got != want {
+				t.Errorf("%s, slow readers rest: %t", when, got)
+			}
+		}
+		check("at first", false)
+		b.slowDown(0, 0, 100*time.Millisecond)
+		loop.background.peers.Offer(catchup.Request{
+			From:  protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: 2}},
+			Fetch: &protocol.Fetch{Kind: protocol.BlobChunk, Number: 1},
+		})
+		check("during a peer's request", true)
+		time.Sleep(time.Second)
+		check("after it", false)
+		defer platform.Of(loop.o.DataDir).(*testbed.Volume).Hang(testbed.Syncs)()
+		go b.servers[0].Append(t.Context(), payloads("x")) // all servers share the volume
+		check("during a commit", true)
+	})
 }
 
 func TestALeaderWithSlowCheckpointsIsReplacedOnlyIfTheOthersAreFaster(t *testing.T) {

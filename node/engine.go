@@ -33,7 +33,7 @@ func (e engine) beginRead() (end func()) {
 	if e.loop.o.servesReaders() {
 		return e.loop.order.BeginRead(rank.Readers)
 	}
-	return e.loop.order.BeginRead(rank.CatchUp)
+	return e.loop.order.BeginRead(rank.Program)
 }
 
 // Sections lets a View read a part of a chunk; see section.Source.

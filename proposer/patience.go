@@ -27,6 +27,9 @@ func (p *Proposer) ExpectPauses(longest time.Duration) { p.election.pause = long
 
 // leaderGrace returns what a follower adds to its election timeout for the pauses of its leader.
 func (p *Proposer) leaderGrace() time.Duration {
+	if p.election.hungUp {
+		return 0
+	}
 	return extended(p.cfg.ElectionMin, p.election.pause) - p.cfg.ElectionMin
 }
 

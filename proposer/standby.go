@@ -63,6 +63,7 @@ func (p *Proposer) hearLeader(now protocol.Time, b protocol.Ballot) {
 		return
 	}
 	p.election.leader, p.election.failures, p.election.resumed = b, 0, false
+	p.election.hungUp = false
 	if p.state == preVoting {
 		p.election.interrupted++
 	}
@@ -79,6 +80,7 @@ func (p *Proposer) Disconnected(now protocol.Time, id protocol.NodeID) {
 	if p.state != standby || p.election.leader.Proposer != id {
 		return
 	}
+	p.election.hungUp = true
 	soon := now.Add(p.jitter(p.cfg.Heartbeat, 2*p.cfg.Heartbeat))
 	p.election.timeoutAt = min(p.election.timeoutAt, soon)
 }

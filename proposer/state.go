@@ -62,6 +62,7 @@ type election struct {
 	failures    int             // failed candidacies since there was a leader
 	contest     contest
 	transferred protocol.Ballot // the highest one whose owner has transferred the leadership
+	hungUp      bool            // the connection from the leader has ended since it was last heard
 	resumed     bool            // Resumed has already extended the timeout for this leader
 
 	round       uint64         // of the pre-vote: identifies the attempt; old answers do not count

@@ -126,3 +126,18 @@ func TestAReaderOfWholeChunksLoadsALittleAhead(t *testing.T) {
 		t.Errorf("%d bytes were loaded ahead, want 256 to 512 KiB", ahead)
 	}
 }
+
+func TestASectionOfAShortChunkIsNotReadAhead(t *testing.T) {
+	s := withLongChunks(t)
+	var chunks []Chunk
+	for n := range uint64(300) {
+		chunks = append(chunks, textChunk(3+n, list.Encoding{}))
+	}
+	must(t, s.PutChunks(chunks))
+	s.Evict()
+	found := false
+	loaded := loadedBy(t, func() { found = s.ReadSections(section.Place{Chunk: 50}, func(section.Section) bool { return false }) })
+	if !found || loaded > 200<<10 {
+		t.Errorf("found: %t; %d bytes were loaded for a chunk of %d", found, loaded, len(chunks[0].Data))
+	}
+}

@@ -69,7 +69,7 @@ func (t boltTx) appendPart(dst, part []byte) ([]byte, error) {
 	}
 	dst = slices.Grow(dst, len(part))
 	n, err := t.db.reader.ReadAt(dst[len(dst):][:len(part)], int64(offset))
-	if whole := len(part) >= len(*t.lastLarge); whole { // its reader goes through the values in order
+	if endsValue := len(part) == cap(part); endsValue { // its reader goes through the values in order
 		end := int64(offset) + int64(n)
 		system.StartReading(t.db.file.Fd(), end, 2*readAheadBytes-end%readAheadBytes)
 	}

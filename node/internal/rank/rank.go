@@ -12,8 +12,9 @@ type Rank int
 // The ranks. The scrubber comes last, and needs none: it rests after every step.
 const (
 	Writes  Rank = iota // a commit of the log, or a checkpoint, including the time for which it waits for the move
-	CatchUp             // reads for a member or a state machine that is behind
-	Readers             // reads for clients, including backups
+	CatchUp             // reads for a member that is behind
+	Program             // reads for a state machine that is behind, and for the program around it
+	Readers             // reads for the clients of a list server, including backups
 	Move                // of old values to the database
 	ranks
 )
@@ -27,11 +28,13 @@ const (
 	maxReads = 16
 	// singleFor is how long after a rest the reads of a rank go one at a time.
 	singleFor = time.Second
+	// longestTurn is how long one of these reads keeps the next one waiting.
+	longestTurn = 2 * time.Second
 )
 
-// restFactors is how much longer than a slow step the rest after it is. A member that
-// catches up keeps half of the disk's time, because it must be faster than the new values.
-var restFactors = [ranks]time.Duration{CatchUp: 1, Readers: 3, Move: 8}
+// restFactors is how much longer than a slow step the rest after it is. A member or a state
+// machine that catches up keeps half of the disk's time, because it must be faster than the new values.
+var restFactors = [ranks]time.Duration{CatchUp: 1, Program: 1, Readers: 3, Move: 8}
 
 // Order knows the pending work of one store. It is safe for concurrent use.
 type Order struct {
@@ -84,11 +87,9 @@ func (o *Order) BeginRead(r Rank) (end func()) {
 	q := &o.reads[r]
 	o.Enter(r)
 	q.slots <- struct{}{} // first, or all readers that wait here would miss the next rest
-	_, single := q.state(o.now())
-	if single {
-		q.single <- struct{}{}
-		rest, _ := q.state(o.now())
-		time.Sleep(rest)
+	endTurn := func() {}
+	if _, single := q.state(o.now()); single {
+		endTurn = q.awaitTurn(o.now)
 	}
 	began := o.now()
 	return sync.OnceFunc(func() {
@@ -96,12 +97,24 @@ func (o *Order) BeginRead(r Rank) (end func()) {
 		if rest := o.Rest(r, now.Sub(began)); rest > 0 {
 			q.restUntil(now.Add(rest))
 		}
-		if single {
-			<-q.single
-		}
+		endTurn()
 		<-q.slots
 		o.Leave(r)
 	})
+}
+
+// awaitTurn waits until no other read has the turn, and the rest has ended.
+func (q *reads) awaitTurn(now func() time.Time) (end func()) {
+	q.single <- struct{}{}
+	rest, _ := q.state(now())
+	time.Sleep(rest)
+	// A read that hangs, as at a bad sector, must not keep the others from the kernel's cache.
+	expiry := time.AfterFunc(longestTurn, func() { <-q.single })
+	return func() {
+		if expiry.Stop() {
+			<-q.single
+		}
+	}
 }
 
 // state returns what is left of the last rest, and whether reads go one at a time.

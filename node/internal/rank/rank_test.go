@@ -16,6 +16,7 @@ func TestOnlyASlowStepBesideMoreUrgentWorkIsFollowedByARest(t *testing.T) {
 	}{
 		{Writes, CatchUp, slow, slow},
 		{Writes, Readers, slow, 3 * slow},
+		{CatchUp, Program, slow, slow},
 		{CatchUp, Readers, slow, 3 * slow},
 		{Readers, Move, slow, 8 * slow},
 		{Writes, Readers, time.Hour, longestRest},
@@ -98,6 +99,22 @@ func TestACatchUpDoesNotWaitForReadersButMakesThemRest(t *testing.T) {
 		end()
 		if o.Rest(Readers, slowStep) != 0 {
 			t.Error("readers rest after it")
+		}
+	})
+}
+
+func TestAReadThatHangsLosesItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := NewOrder(time.Now)
+		o.Enter(Writes)
+		slow := o.BeginRead(Readers)
+		time.Sleep(slowStep)
+		slow()
+		defer o.BeginRead(Readers)()
+		began := time.Now()
+		o.BeginRead(Readers)()
+		if waited := time.Since(began); waited != longestTurn {
+			t.Errorf("the next read waited for %v", waited)
 		}
 	})
 }
