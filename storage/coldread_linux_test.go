@@ -91,6 +91,9 @@ func withLongChunks(t *testing.T) *Store {
 // With the kernel's read-ahead, each consumer could put megabytes into the disk's queue.
 func TestAReaderOfSectionsLoadsOnlyWhatItReads(t *testing.T) {
 	s := withLongChunks(t)
+	_, err := s.Chunk(2) // this read has the read-ahead, and must turn it off again
+	must(t, err)
+	s.Evict()
 	for chunk, place := range []string{"log", "database"} {
 		var read int64
 		loaded := loadedBy(t, func() {
@@ -108,22 +111,6 @@ func TestAReaderOfSectionsLoadsOnlyWhatItReads(t *testing.T) {
 		if loaded > read+100<<10 {
 			t.Errorf("%d bytes were loaded from the %s for sections of %d", loaded, place, read)
 		}
-	}
-}
-
-func TestAReaderOfWholeChunksLoadsALittleAhead(t *testing.T) {
-	s := withLongChunks(t)
-	var loaded, read int64
-	for chunk := range uint64(2) { // bbolt writes them in any order, and nothing follows the last one
-		s.Evict()
-		loaded = max(loaded, loadedBy(t, func() {
-			data, err := s.Chunk(chunk + 1)
-			must(t, err)
-			read = int64(len(data))
-		}))
-	}
-	if ahead := loaded - read; ahead >= 0 && (ahead < 200<<10 || ahead > 600<<10) {
-		t.Errorf("%d bytes were loaded ahead, want 256 to 512 KiB", ahead)
 	}
 }
 

@@ -117,7 +117,7 @@ func (d *boltDB) open(flags int) (err error) {
 			if err == nil && flags&os.O_EXCL != 0 {
 				system.InheritOwner(file)
 			}
-			if err == nil { // see readAheadBytes
+			if err == nil { // see boltTx.appendPart
 				system.DisableReadAhead(file.Fd())
 			}
 			d.file = file

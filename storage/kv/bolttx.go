@@ -68,17 +68,15 @@ func (t boltTx) appendPart(dst, part []byte) ([]byte, error) {
 		return append(dst, part...), nil
 	}
 	dst = slices.Grow(dst, len(part))
-	n, err := t.db.reader.ReadAt(dst[len(dst):][:len(part)], int64(offset))
-	if endsValue := len(part) == cap(part); endsValue { // its reader goes through the values in order
-		end := int64(offset) + int64(n)
-		system.StartReading(t.db.file.Fd(), end, 2*readAheadBytes-end%readAheadBytes)
+	// The kernel's read-ahead can take megabytes for each reader, and a checkpoint's reads would wait behind all of
+	// them. So it is on only for a read to the end of a value: such readers are few, and go through the values in order.
+	if endsValue := len(part) == cap(part); endsValue {
+		system.EnableReadAhead(t.db.file.Fd())
+		defer system.DisableReadAhead(t.db.file.Fd())
 	}
+	n, err := t.db.reader.ReadAt(dst[len(dst):][:len(part)], int64(offset))
 	return dst[:len(dst)+n], err
 }
-
-// readAheadBytes is the unit in which the file is read ahead, so that short values share a request to the disk. The
-// kernel's own read-ahead can take megabytes for each reader, and a checkpoint's reads would wait behind all of them.
-const readAheadBytes = 256 << 10
 
 // large returns the bucket of a key's large value, or nil if there is none. It checks a bucket
 // read from the file before bbolt enters it: if damage leads back into a tree, bbolt recurses

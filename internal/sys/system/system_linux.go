@@ -115,10 +115,8 @@ func CrossedPackets(fd uintptr) uint32 {
 // DisableReadAhead turns off the kernel's read-ahead for an open file. It is only a hint, so errors are ignored.
 func DisableReadAhead(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RANDOM) }
 
-// StartReading lets the kernel begin to load a part of a file into its cache. It is only a hint, too.
-func StartReading(fd uintptr, offset, length int64) {
-	_ = unix.Fadvise(int(fd), offset, length, unix.FADV_WILLNEED)
-}
+// EnableReadAhead undoes DisableReadAhead.
+func EnableReadAhead(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NORMAL) }
 
 // StartWriting lets the kernel begin to write a part of a file to the disk. It makes
 // nothing durable, and does not wait, so the next sync still reports a failed write.

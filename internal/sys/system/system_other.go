@@ -45,8 +45,8 @@ func CrossedPackets(fd uintptr) uint32 { return 0 }
 // DisableReadAhead does nothing on this system.
 func DisableReadAhead(fd uintptr) {}
 
-// StartReading does nothing on this system.
-func StartReading(fd uintptr, offset, length int64) {}
+// EnableReadAhead does nothing on this system.
+func EnableReadAhead(fd uintptr) {}
 
 // StartWriting does nothing on this system.
 func StartWriting(fd uintptr, offset, length int64) {}
