@@ -41,9 +41,18 @@ func (f *fragments) dropBelow(chunk uint64) {
 }
 
 // before returns the number of fragments before a chunk, which must not be below known.
-func (f *fragments) before(chunk uint64) uint64 {
+func (f *fragments) before(chunk uint64) uint64 { return f.beforeElement(f.elementsBefore(chunk)) }
+
+// elementsBefore returns how many of the chunks that have fragments are before a chunk.
+func (f *fragments) elementsBefore(chunk uint64) int {
 	i, _ := slices.BinarySearchFunc(f.chunks, chunk, func(b fragmentsBefore, chunk uint64) int { return cmp.Compare(b.chunk, chunk) })
-	return f.beforeElement(i)
+	return i
+}
+
+// upTo returns the fragments of the list that ends before a chunk, which must not be below known.
+func (f *fragments) upTo(chunk uint64) fragments {
+	i := f.elementsBefore(chunk)
+	return fragments{chunks: f.chunks[:i], total: f.beforeElement(i), known: f.known, end: min(f.end, chunk*protocol.ChunkEntries)}
 }
 
 // beforeElement returns the number of fragments in the first i chunks that have any.

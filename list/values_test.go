@@ -72,7 +72,7 @@ func TestTheIndexOfAValueIsTheNumberOfValuesBeforeIt(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			views = append(views, s.View())
+			views = append(views, s.View(), s.View().Stored())
 		}
 		for _, v := range views { // also those that the list has outgrown
 			values, _ := slices.BinarySearch(entries, v.Length())

@@ -58,6 +58,15 @@ func (v View) Length() uint64 { return v.length }
 // itself contains. Earlier ones come from a ChunkSource.
 func (v View) InMemory() uint64 { return v.first * protocol.ChunkEntries }
 
+// Stored returns the View of the list up to InMemory. It has no entries itself, so a reader that
+// waits for the disk can keep it, while the list grows. It is empty if all of that part is trimmed.
+func (v View) Stored() View {
+	if v.first <= max(v.front.Floor, v.fragments.known) {
+		return View{}
+	}
+	return View{length: v.InMemory(), first: v.first, fragments: v.fragments.upTo(v.first), front: v.front}
+}
+
 // Read calls each for the entries from index from on, in order and with at most one chunk at
 // a time: count payloads from index first on, in a block that is valid only during the call
 // and must not be modified. Appending to the block, or to one of its payloads, makes a copy.

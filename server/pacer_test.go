@@ -12,7 +12,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
+	"paxos/internal/core/section"
+	"paxos/list"
 	"paxos/server/servertest"
 )
 
@@ -179,6 +182,59 @@ func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
 	})
 	if err != nil || !slices.Equal(held, []uint64{1, 0}) {
 		t.Errorf("values in the View before and after the wait: %v, %v; want [1 0]", held, err)
+	}
+}
+
+// slowChunks is an engine whose reads of chunks wait.
+type slowChunks struct {
+	*servertest.Engine
+	waits, resume chan struct{}
+}
+
+func (s slowChunks) Chunk(n uint64) ([]byte, error) {
+	select {
+	case s.waits <- struct{}{}:
+		<-s.resume
+	case <-s.resume:
+	}
+	return s.Engine.Chunk(n)
+}
+
+func (slowChunks) Sections(section.Place, func(section.Section) bool) bool { return false }
+
+func TestAReaderThatWaitsForTheDiskKeepsNoNewValuesInMemory(t *testing.T) {
+	for _, path := range []string{"/v1/watch?from=0", "/v1/watch?from=first", "/v1/list", "/v1/list/0", "/v1/list?at=0,1"} {
+		e := slowChunks{Engine: servertest.New(), waits: make(chan struct{}), resume: make(chan struct{})}
+		grow := func() {
+			for range 3 {
+				_, err := e.Append(t.Context(), manyPayloads(500))
+				must(t, err)
+			}
+			e.Checkpoint()
+		}
+		grow()
+		var newest weak.Pointer[byte]
+		must(t, e.View().ReadValues(1499, nil, func(_ uint64, entry list.Entry) error {
+			newest = weak.Make(&entry.Payload[0])
+			return nil
+		}))
+		f := newTestServer(t, nil, Options{Engine: e})
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			if answer, err := f.client.Get("http://" + f.addr + path); err == nil {
+				answer.Body.Close()
+			}
+		}()
+		<-e.waits
+		grow()
+		grow()
+		runtime.GC()
+		if newest.Value() != nil {
+			t.Errorf("%s keeps a value in memory that a checkpoint has released", path)
+		}
+		close(e.resume)
+		<-ended
 	}
 }
 

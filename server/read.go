@@ -386,12 +386,18 @@ func (x *exchange) render(out []byte, from, to uint64, st style) (unsent []byte,
 var errEnough = errors.New("enough")
 
 // eachValue calls add for the values with indexes in [from, to), in order, until add returns
-// false. It returns the index after the last value passed. The list must have at least to
+// false, or those on the disk end. It returns the index after the last value passed. The list must have at least to
 // values. Until it returns, it holds a View, and so memory of the list: add must not block.
 func (x *exchange) eachValue(from, to uint64, add func(index uint64, entry list.Entry) bool) (next uint64, err error) {
 	view := x.view
 	if view.Values() < to {
 		view = x.s.engine.View()
+	}
+	// On a busy disk, a read waits for seconds. Each reader would meanwhile keep other new values in memory (rule 8).
+	if stored := view.Stored(); from < stored.Values() {
+		view = stored
+		x.view = stored
+		to = min(to, stored.Values())
 	}
 	next = from
 	err = view.Expecting(to-from).ReadValues(from, x.s.chunks, func(index uint64, entry list.Entry) error {
