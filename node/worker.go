@@ -169,7 +169,8 @@ func (w *worker) work(j job) bool {
 
 // lateVotes is how long a checkpoint waits for this process's votes. The others may have decided
 // values first, and a chunk with a single value that is not in the log yet has to be copied.
-const lateVotes = 20 * time.Millisecond
+// On a disk at its limit, these copies would keep the log behind for good, with its queue in memory.
+const lateVotes = time.Second
 
 // do stores a part of a peer's checkpoint, or writes a checkpoint: this process's own, or a fetched one.
 // rejected is why a peer's data is invalid, which ends only its transfer. err ends the process.
