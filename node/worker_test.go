@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/internal/lab/testutil/needs"
@@ -77,6 +78,10 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 }
 
 func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
+	synctest.Test(t, checkpointWaitsForALateVote)
+}
+
+func checkpointWaitsForALateVote(t *testing.T) {
 	store, _, err := storage.Open(storage.Options{
 		Dir: "/d", Init: true, FS: vfs.NewMem(1), OpenDB: kv.NewMemory().Open, SegmentBytes: 16 << 10,
 		Want: storage.Identity{Cluster: 1, Role: protocol.RoleAcceptor, ID: 1},
@@ -84,7 +89,7 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 	must(t, err)
 	disk := groupcommit.New(groupcommit.Config{Store: store, Commit: (*storage.Store).Commit, Release: func([]protocol.Send) {}, Yield: func() {}})
 	w := newWorker(workerConfig{store: store, optional: plenty, disk: disk})
-	w.lateVotes = time.Hour
+	w.lateVotes = lateVotes
 	defer w.disk.Close()
 
 	block := make([]byte, protocol.ChunkEntries) // empty entries
@@ -94,7 +99,7 @@ func TestACheckpointWaitsForALateVoteInsteadOfCopyingItsChunk(t *testing.T) {
 		Checkpoint: storage.Checkpoint{Covers: store.Covered(), Applied: 1, ChunkCount: 1},
 		Closed:     []list.Closed{{Entries: []protocol.Extract{{Instance: 1, Count: protocol.ChunkEntries, Block: block}}}},
 	}
-	time.AfterFunc(10*time.Millisecond, w.disk.Run)
+	time.AfterFunc(500*time.Millisecond, w.disk.Run) // 5 MiB on a cheap disk
 	_, err = w.do(job{frozen: f})
 	must(t, err)
 	if copied := store.Stats().SavedBytes; copied != 0 {
