@@ -126,3 +126,16 @@ func TestImpossibleCountsOfFragmentsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// A trim may reach into the chunks in memory. The fragments before the stored ones then cannot be counted.
+func TestNothingIsStoredIfATrimHasPassedTheStoredChunks(t *testing.T) {
+	v := View{
+		length:    5 * protocol.ChunkEntries,
+		first:     1,
+		front:     Front{First: 1, Floor: 3},
+		fragments: fragments{total: 3*protocol.ChunkEntries - 1, known: 3, end: 3 * protocol.ChunkEntries},
+	}
+	if values := v.Stored().Values(); values != 0 {
+		t.Errorf("%d stored values", values)
+	}
+}
