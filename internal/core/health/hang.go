@@ -10,7 +10,7 @@ import (
 // may restart every member of a slow cluster, so it takes a much longer one: a stall.
 const (
 	// diskHangs is how long a group commit may take before the disk hangs. Until then,
-	// the others decide without this server's votes.
+	// the others decide without this server's votes, unless its loop must wait for a checkpoint.
 	diskHangs = 3 * time.Second
 	// slowDiskFactor and slowDiskHangs extend that for a disk whose commits usually take long.
 	slowDiskFactor = 4
