@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/base/founded"
+	"paxos/internal/sys/httpx/connections"
 	"paxos/protocol"
 	"paxos/recovery/backup"
 )
@@ -60,6 +61,9 @@ func (x *exchange) backup() error {
 			return err
 		}
 	}
+	// The socket's whole buffer keeps a link to another region busy while the next
+	// chunk is compressed. Limits.Backups bounds the memory that this takes.
+	defer connections.AllowUnsent(x.r)()
 	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"paxos/internal/sys/httpx/connections"
 )
 
 // route is an endpoint.
@@ -47,7 +45,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/status", run: (*exchange).status, public: true},
 	{method: "GET", path: "/v1/members", run: (*exchange).members, public: true},
 	{method: "POST", path: "/v1/members", run: (*exchange).changeMembers, body: true, admin: true},
-	{method: "GET", path: pathBackup, run: (*exchange).bufferedBackup, list: true},
+	{method: "GET", path: pathBackup, run: (*exchange).backup, list: true},
 	{method: "POST", path: "/v1/leader", run: (*exchange).transferLeader, body: true, admin: true},
 	{method: "GET", path: "/metrics", run: (*exchange).metricsPage, stats: true},
 	{method: "GET", path: "/healthz", run: (*exchange).health, open: true, probe: true},
@@ -134,12 +132,4 @@ func (s *Server) refusal(f *failure) *route {
 func (s *Server) measured(name string, rt route) *route {
 	rt.name, rt.took = name, s.metrics.requests.WithLabelValues(name, "200")
 	return &rt
-}
-
-// bufferedBackup sends a backup through the socket's whole buffer, so that a link to another region
-// stays busy while the next chunk is compressed. Limits.Backups bounds the memory that this takes.
-func (x *exchange) bufferedBackup() error {
-	restore := connections.AllowUnsent(x.r)
-	defer restore()
-	return x.backup()
 }
