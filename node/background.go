@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
+	"paxos/internal/base/rank"
 	"paxos/internal/core/health"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/machine"
-	"paxos/node/internal/rank"
 	"paxos/protocol"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/base/rank"
 	"paxos/internal/core/section"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/disklock"
 	"paxos/internal/sys/platform"
 	"paxos/node/internal/catchup"
-	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )

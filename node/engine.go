@@ -1,8 +1,8 @@
 package node
 
 import (
+	"paxos/internal/base/rank"
 	"paxos/internal/core/section"
-	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/base/rank"
 	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/protocol"
@@ -72,8 +73,6 @@ const (
 	longestPause = 200 * time.Millisecond
 	// lowRate is how fast a backlog shrinks while values arrive, in bytes per second.
 	lowRate = 4 << 20
-	// idleAfter is how long after the last new value that limit ends.
-	idleAfter = time.Second
 )
 
 // delay postpones the next step by d.
@@ -97,7 +96,9 @@ func (p *pace) checkpointed(now protocol.Time, bytes uint64) {
 }
 
 // gentle reports whether a step would only shrink the backlog, and new values may meet it.
-func (p *pace) gentle(now protocol.Time) bool { return p.owed == 0 && now.Sub(p.grownAt) < idleAfter }
+func (p *pace) gentle(now protocol.Time) bool {
+	return p.owed == 0 && now.Sub(p.grownAt) < rank.IdleAfter
+}
 
 // begin records the start of a step, and returns its limit.
 func (p *pace) begin(now protocol.Time) stepLimit {

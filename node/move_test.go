@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/base/rank"
 	"paxos/internal/folder/rebuilds"
 	"paxos/protocol"
 	"paxos/storage"
@@ -90,7 +91,7 @@ func TestOldValuesMoveOnlyWithWhatNewOnesLeaveOfTheHighRate(t *testing.T) {
 	if l.backlog() != backlog {
 		t.Errorf("values moved within %s of the load", l.w.now.Sub(began))
 	}
-	l.w.pass(idleAfter - longestPause)
+	l.w.pass(rank.IdleAfter - longestPause)
 	backlog, began = l.backlog(), l.w.now
 	l.catchUp()
 	least := atHighRate(uint64(backlog) - stepBytes)
@@ -240,7 +241,7 @@ func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 	l := newShortLog(t, 1<<30, false)
 	l.burst(12)
 	stats := func() storage.Stats { return l.process.loop.store.Stats() }
-	l.w.now = l.w.now.Add(idleAfter) // steps are shorter while values arrive
+	l.w.now = l.w.now.Add(rank.IdleAfter) // steps are shorter while values arrive
 	before := stats().Transactions
 	l.catchUp()
 	if n := stats().Transactions - before; n < 2 || n > 4 {

@@ -3,6 +3,7 @@ package node
 import (
 	"time"
 
+	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 
@@ -13,8 +14,8 @@ import (
 const (
 	// pauseFactor allows for the differences between the checkpoints of equal disks.
 	pauseFactor = 2
-	// longestExpectedPause bounds the delay of a fail-over. It is the time after which a disk counts as hanging.
-	longestExpectedPause = 3 * time.Second
+	// longestExpectedPause bounds the delay of a fail-over.
+	longestExpectedPause = health.DiskHangsAfter
 	// pauseFades is how many times its own length a pause is remembered.
 	pauseFades = 10
 )

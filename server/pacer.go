@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/base/ahead"
+	"paxos/internal/base/rank"
 )
 
 // Watches and long responses always have work, and Go's scheduler has no priorities. If they all ran when they
@@ -176,10 +177,10 @@ func (p *pacer) resume() {
 	}
 }
 
-// appendsExpected reports whether an append is pending, or one has ended within the last second.
+// appendsExpected reports whether an append is pending, or one has ended recently.
 func (s *Server) appendsExpected() bool {
 	ended := time.Duration(s.appendedAt.Load())
-	return s.appends.used.Load() > 0 || ended > 0 && time.Since(s.started)-ended < time.Second
+	return s.appends.used.Load() > 0 || ended > 0 && time.Since(s.started)-ended < rank.IdleAfter
 }
 
 // endAppend releases an append's share of the budget, and lets the readers continue after the last one.

@@ -9,9 +9,9 @@ import (
 // A hand-over is cheap, so a leader resigns after a short hang. A failed probe
 // may restart every member of a slow cluster, so it takes a much longer one: a stall.
 const (
-	// diskHangs is how long a group commit may take before the disk hangs. Until then,
+	// DiskHangsAfter is how long a group commit may take before the disk hangs. Until then,
 	// the others decide without this server's votes, unless its loop must wait for a checkpoint.
-	diskHangs = 3 * time.Second
+	DiskHangsAfter = 3 * time.Second
 	// slowDiskFactor and slowDiskHangs extend that for a disk whose commits usually take long.
 	slowDiskFactor = 4
 	slowDiskHangs  = 30 * time.Second
@@ -105,7 +105,7 @@ func (m *Member) Watch(now protocol.Time, d Disk) {
 	h.database.stuckFor(now, d.Uptime, d.Database)
 	h.flush.stuckFor(now, d.Uptime, d.Flush)
 	stuck := h.log.stuckFor(now, d.Uptime, d.Log)
-	if max(stuck, h.log.waited) >= min(max(diskHangs, slowDiskFactor*h.log.usual), slowDiskHangs) || h.backgroundStalls() {
+	if max(stuck, h.log.waited) >= min(max(DiskHangsAfter, slowDiskFactor*h.log.usual), slowDiskHangs) || h.backgroundStalls() {
 		h.cause = DiskHangs
 	}
 	if h.cause == Stay {

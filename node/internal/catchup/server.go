@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/base/rank"
 	"paxos/internal/core/fetch"
 	"paxos/learner"
-	"paxos/node/internal/rank"
 	"paxos/protocol"
 	"paxos/storage"
 )

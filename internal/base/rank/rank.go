@@ -19,6 +19,10 @@ const (
 	ranks
 )
 
+// IdleAfter is how long after the last new value another one is still expected. Until then,
+// the move and backups work in short steps, which would only slow them down on an idle server.
+const IdleAfter = time.Second
+
 const (
 	// slowStep is the duration from which a step has probably waited in the disk's queue.
 	slowStep = 20 * time.Millisecond
