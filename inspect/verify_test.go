@@ -1,7 +1,9 @@
 package inspect
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -292,5 +294,30 @@ func TestVerifyNeedsNoMoreMemoryOnManyProcessors(t *testing.T) {
 	}
 	if few, many := allocated(8), allocated(64); many > few+few/4 {
 		t.Errorf("%d bytes allocated on 64 processors, %d on 8", many, few)
+	}
+}
+
+func TestDamageInALargeChunkIsFound(t *testing.T) {
+	dir := t.TempDir()
+	m := newMaker(t, dir, 4<<20)
+	m.size = 3 * largeBytes / 2 / protocol.ChunkEntries
+	var last protocol.Value
+	for range 2 * 128 { // the second chunk goes to the database
+		last = m.values(protocol.ChunkEntries / 128)
+		m.decide(last)
+	}
+	m.checkpoint()
+	m.close()
+	if found, _ := findings(t, dir); len(found) > 0 {
+		t.Fatalf("found %v before the damage", found)
+	}
+
+	path := filepath.Join(dir, storage.DatabaseName)
+	data, err := os.ReadFile(path)
+	must(t, err)
+	data[bytes.Index(data, last[len(last)-16:])]++
+	must(t, os.WriteFile(path, data, 0o600))
+	if found, sum := findings(t, dir); sum.Damaged != 1 || !strings.Contains(fmt.Sprint(found), "chunk 1:") {
+		t.Errorf("found %v, want damage in chunk 1", found)
 	}
 }

@@ -182,6 +182,25 @@ func TestWhatCannotBeReadOrWrittenIsNoDamage(t *testing.T) {
 	}
 }
 
+// A disk that has room again would get a backup with a hole, whose end looks complete.
+func TestNothingIsWrittenAfterAFailedWrite(t *testing.T) {
+	s, durable := grown(t, 3000)
+	out := new(failingOnce)
+	_, err := Write(out, protocol.RoleServer, 1, time.Now(), Of(s.AppendHead(nil), s.View(), durable), nil)
+	if !errors.Is(err, io.ErrShortWrite) || out.writes != 1 {
+		t.Errorf("%v after %d writes, want the error of the only one", err, out.writes)
+	}
+}
+
+type failingOnce struct{ writes int }
+
+func (f *failingOnce) Write(b []byte) (int, error) {
+	if f.writes++; f.writes == 1 {
+		return 0, io.ErrShortWrite
+	}
+	return len(b), nil
+}
+
 type failing struct{ err error }
 
 func (f failing) Read([]byte) (int, error)     { return 0, f.err }
