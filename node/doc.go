@@ -55,7 +55,7 @@
 //
 // # A busy disk
 //
-// Readers, peers that catch up and the move give way to the log and to checkpoints (package rank).
+// Readers, peers that catch up and the move give way to the log and to checkpoints (paxos/internal/base/rank).
 //
 // # Damage
 //

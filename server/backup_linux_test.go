@@ -69,7 +69,11 @@ func TestOnlyABackupMayFillTheWholeBufferOfItsSocket(t *testing.T) {
 	if limit := limitDuring(pathBackup); limit != 0 {
 		t.Errorf("a backup has a limit of %d unsent bytes, want 0, the system's default", limit)
 	}
+	conn := spy.last.Load()
 	if limit := limitDuring("/v1/list"); limit != 256<<10 {
 		t.Errorf("the next response on its connection has a limit of %d unsent bytes, want 256 KiB", limit)
+	}
+	if spy.last.Load() != conn {
+		t.Error("the client has not reused the connection of the backup")
 	}
 }

@@ -19,8 +19,8 @@ const (
 	ranks
 )
 
-// IdleAfter is how long after the last new value another one is still expected. Until then,
-// the move and backups work in short steps, which would only slow them down on an idle server.
+// IdleAfter is how long after the last write a server counts as idle. Before
+// that, the move and backups work in short steps, so that writes need not wait.
 const IdleAfter = time.Second
 
 const (
