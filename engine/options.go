@@ -43,7 +43,7 @@ type Options struct {
 	// Init creates the store if Dir contains none: it is missing, or empty, or
 	// has only files that are not part of a store, which are kept. It never
 	// deletes anything. Use it only for the very first start: a lost store that
-	// is created again has lost its votes (docs/servers/operations.md, Lost disks).
+	// is created again has lost its votes (docs/reference/recovery.md, Wiped stores).
 	Init bool
 	// Join also creates the store, for a node that was added to a running
 	// cluster (AddMember) with the address Self. If that member already votes,

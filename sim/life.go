@@ -422,7 +422,7 @@ func (h *host) requireCause(doing string, err error) {
 		h.checkReport(err)
 		h.w.count("refused stores", 1)
 	case (doing == "machine" || doing == "stop") && errors.Is(err, storage.ErrCorrupt) && h.lostOnlyImage():
-		h.w.count("only images lost while they were restored", 1) // a limit in docs/reference/recovery.md
+		h.w.count("only images lost while they were restored", 1) // a limit in docs/internals/storage.md, Repair.
 	case doing == "stop" && h.explains(err): // a learner reports that its output is incomplete
 	case errors.Is(err, list.ErrTrimmed) && h.mayLackEntries() && !h.allowsGap():
 		h.w.count("learners stopped by a gap", 1)

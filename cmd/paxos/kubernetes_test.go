@@ -276,13 +276,13 @@ func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
 	k.containers = map[int]*runningContainer{}
 	k.follow("servers/containers.md", "Kubernetes")
 	ok(t, k.containers[0].exec(k.dir, "/paxos append /etc/paxos/servers 7"))
-	k.follow("reference/recovery.md", "In Kubernetes")
+	k.follow("servers/containers.md", "Back up in Kubernetes")
 	k.scale(0)
 	for pod := range 3 {
 		ok(t, os.RemoveAll(k.volume(pod)))
 	}
 	for _, section := range []string{"Restore under the manifest", "Scale up", "Scale down"} {
-		k.follow("reference/recovery.md", section)
+		k.follow("servers/containers.md", section)
 		for pod, p := range k.pods {
 			p.until(section, func() bool {
 				_, value := k.request(pod, http.MethodGet, "/v1/list/0", "")

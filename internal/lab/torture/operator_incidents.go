@@ -102,7 +102,7 @@ func (o *operator) startEmpty(ctx context.Context, r *rand.Rand) error {
 	if err := o.destroy(m); err != nil || !o.guarded {
 		return err
 	}
-	// A lone founder answers from an empty list until a member dials it (docs/reference/recovery.md).
+	// A lone founder answers from an empty list until a member dials it (docs/reference/recovery.md, Wiped stores).
 	return o.clients.withoutClients(func() error {
 		if err := o.start(m, o.firstFlags(m)...); err != nil {
 			return err
