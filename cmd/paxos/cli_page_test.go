@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"os"
@@ -38,7 +39,7 @@ func commandLinePage() string {
 	for _, list := range lists {
 		var links []string
 		for _, c := range list.Commands {
-			links = append(links, fmt.Sprintf("[%s](#%s)", c.Name(), strings.ReplaceAll(heading(c), " ", "-")))
+			links = append(links, fmt.Sprintf("[%s](#%s)", c.Name(), anchor(c)))
 		}
 		p.print("- **%s**: %s\n", list.Title, strings.Join(links, ", "))
 	}
@@ -62,7 +63,13 @@ func commandLinePage() string {
 // cliPage writes a page in Markdown.
 type cliPage struct {
 	text   strings.Builder
-	common []*pflag.Flag // described only once
+	common []*pflag.Flag // described at the end of the page
+	shown  []shownFlag   // described in the section of an earlier command
+}
+
+type shownFlag struct {
+	flag *pflag.Flag
+	cmd  *cobra.Command
 }
 
 func (p *cliPage) print(format string, args ...any) { fmt.Fprintf(&p.text, format, args...) }
@@ -75,26 +82,17 @@ func heading(cmd *cobra.Command) string {
 	return cmd.CommandPath()
 }
 
+func anchor(cmd *cobra.Command) string { return strings.ReplaceAll(heading(cmd), " ", "-") }
+
 // command writes the section of a command and those of its subcommands.
 func (p *cliPage) command(cmd *cobra.Command, level string) {
-	p.print("%s %s\n\n%s", level, heading(cmd), markdown(cmd.Long))
+	p.print("%s %s\n\n%s", level, heading(cmd), markdown(cmp.Or(cmd.Long, cmd.Short+".")))
 	if cmd.IsAdditionalHelpTopicCommand() {
 		p.print("\n")
 		return
 	}
 	p.print("\n```text\n%s\n\n%s\n```\n\n", strings.Join(cli.UsageLines(cmd), "\n"), outdent(cmd.Example))
-	own, common := []*pflag.Flag{}, []string{}
-	for _, f := range cli.OwnFlags(cmd) {
-		if slices.ContainsFunc(p.common, func(c *pflag.Flag) bool { return same(c, f) }) {
-			common = append(common, "`--"+f.Name+"`")
-		} else {
-			own = append(own, f)
-		}
-	}
-	p.flags(own)
-	if len(common) > 0 {
-		p.print("[Common flags](#common-flags): %s.\n\n", strings.Join(common, ", "))
-	}
+	p.flagsOf(cmd)
 	var codes []string
 	for _, c := range cli.ExitCodesOf(cmd) {
 		if text := fmt.Sprint(c.Code); c.Meaning == cli.ExitMeanings[c.Code] {
@@ -107,6 +105,42 @@ func (p *cliPage) command(cmd *cobra.Command, level string) {
 	for _, c := range cmd.Commands() {
 		p.command(c, level+"#")
 	}
+}
+
+// flagsOf writes the flags of a command. The page describes each flag once, and links to that place from other commands.
+func (p *cliPage) flagsOf(cmd *cobra.Command) {
+	var own []*pflag.Flag
+	var links []string
+	names := make(map[string][]string) // by link
+	for _, f := range cli.OwnFlags(cmd) {
+		link := p.linkTo(f)
+		if link == "" {
+			own = append(own, f)
+			p.shown = append(p.shown, shownFlag{flag: f, cmd: cmd})
+			continue
+		}
+		if names[link] == nil {
+			links = append(links, link)
+		}
+		names[link] = append(names[link], "`--"+f.Name+"`")
+	}
+	p.flags(own)
+	for _, link := range links {
+		p.print("%s: %s.\n\n", link, strings.Join(names[link], ", "))
+	}
+}
+
+// linkTo returns a link to the description of a flag, or "" if the page has none yet.
+func (p *cliPage) linkTo(f *pflag.Flag) string {
+	if slices.ContainsFunc(p.common, func(c *pflag.Flag) bool { return same(c, f) }) {
+		return "[Common flags](#common-flags)"
+	}
+	for _, s := range p.shown {
+		if same(s.flag, f) {
+			return fmt.Sprintf("As for [%s](#%s)", heading(s.cmd), anchor(s.cmd))
+		}
+	}
+	return ""
 }
 
 func (p *cliPage) flags(flags []*pflag.Flag) {
@@ -192,12 +226,12 @@ func outdent(text string) string {
 }
 
 // code matches text that a page shows as code or as a link: quoted words, flags, and pages.
-var code = regexp.MustCompile(`\B'([^']+)'\B|\B"([^" ]+|paxos [^"]+)"\B|\{.*\}|--[a-z][a-z0-9-]*|docs/([\w-]+\.md)`)
+var code = regexp.MustCompile(`\B'([^']+)'\B|\B"([^" ]+|paxos [^"]+)"\B|\{.*\}|--[a-z][a-z0-9-]*|docs/[\w/-]+\.md`)
 
 func inline(text string) string {
 	return strings.ReplaceAll(code.ReplaceAllStringFunc(text, func(found string) string {
 		if page, ok := strings.CutPrefix(found, "docs/"); ok {
-			return "[" + page + "](" + page + ")"
+			return "[" + page + "](../" + page + ")"
 		}
 		return "`" + strings.Trim(found, `'"`) + "`"
 	}), "|", `\|`)

@@ -77,12 +77,12 @@ func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut i
 func (a app) newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "paxos",
-		Short: "Durable atomic broadcast over IP multicast, and a replicated list over HTTP",
-		Long: `Durable atomic broadcast over IP multicast, and a replicated list over HTTP.
+		Short: "A durable Multi-Paxos with a write-ahead log",
+		Long: `A durable Multi-Paxos with a write-ahead log.
 
-Clients submit values. A value is decided once a majority of the acceptors has it on disk,
-and every learner prints the same values in the same order. Any process may crash and
-restart.
+It replicates a list of values. A value is decided once a majority has it on disk, so any
+process may crash and restart. List servers offer the list over HTTP. The multicast roles
+deliver it over UDP: clients submit values, and every learner prints them in the same order.
 
 'paxos demo' runs a complete cluster on this host. 'paxos server' and 'paxos start-servers'
 run list servers; 'append', 'list', 'status', 'leader' and 'member' send requests to them.

@@ -18,7 +18,7 @@ has acceptors 1 to acceptor_count (3). The store in --data-dir holds the accepto
 votes: never delete or copy it, and never start another acceptor on it.
 
 The others do not count the votes of a new store under an old number, but they cannot
-detect a copy.
+always detect a copy.
 
 The list grows until you bound it with 'paxos retention'. An acceptor warns when its disk
 is filling up. Below --reserve it stores no new values, but still votes on a trim.
