@@ -5,6 +5,7 @@ package harness
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -52,6 +53,15 @@ func TestRealProcessesThatAreKilled(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			newRealWorkspace(t).runAndJudge("run_kill.sh", "../project", size.Pick("20000", "100000"), what)
 		})
+	}
+}
+
+// With two values and three kills, the last kill waits for both values.
+func TestAKillAfterTheLastValueIsNoted(t *testing.T) {
+	p := newRealWorkspace(t)
+	out := p.run(filepath.Join(p.dir, "outer/run_kill.sh"), "../project", "1", "acceptor", "acceptor", "acceptor")
+	if !strings.Contains(out, "no values are in flight") {
+		t.Errorf("the run does not report that its kills met an idle cluster:\n%s", out)
 	}
 }
 
