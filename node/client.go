@@ -231,7 +231,7 @@ func (r *clientRunner) warnOfFullDisks() {
 	r.overdue = r.offered // the earlier values may be in flight, and are still decided
 	r.overdueForSpace = true
 	r.Log.Warn("no majority of the acceptors runs and has disk space; waiting",
-		"remedy", "bound the list with paxos retention, or free space; paxos status --config FILE shows which acceptors answer")
+		"remedy", freeSpaceRemedy+"; paxos status --config FILE shows which acceptors answer")
 }
 
 func (r *clientRunner) report() ClientReport {

@@ -65,9 +65,12 @@ func (w *spaceWatch) check(now protocol.Time) {
 	w.logChange(before)
 }
 
+// freeSpaceRemedy is the advice for a list that fills its disks.
+const freeSpaceRemedy = "drop old values with paxos trim or paxos retention, or free space"
+
 func (w *spaceWatch) logChange(before space) {
 	fields := []any{"dir", w.o.DataDir, "bytes", w.free, "reserve", w.reserve}
-	remedy := "bound the list with paxos retention, or free space"
+	remedy := freeSpaceRemedy
 	switch {
 	case w.o.Images, w.o.Witness: // no trim frees its space
 		remedy = "free space"
@@ -76,9 +79,9 @@ func (w *spaceWatch) logChange(before space) {
 	}
 	switch {
 	case w.low && !before.low:
-		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", true, "resumes_at", rebuilds.Enough(w.reserve), "remedy", "no new values are stored; "+remedy)...)
+		w.o.Log.Warn("the disk is nearly full", append(fields, "below_reserve", true, "resumes_at", rebuilds.Enough(w.reserve), "remedy", "no new values are stored; "+remedy)...)
 	case before.low && !w.low:
-		w.o.Log.Warn("free space on the disk", append(fields, "below_reserve", false)...)
+		w.o.Log.Warn("the disk has room again", append(fields, "below_reserve", false)...)
 	case w.scarce && !before.scarce:
 		w.o.Log.Warn("the disk is filling up", append(fields, "remedy", remedy)...)
 	}

@@ -56,7 +56,7 @@ func TestADiskThatFillsIsReportedEarlyAndOnce(t *testing.T) {
 		want string // a pattern
 	}{
 		{900, "^$"}, {239, "filling up.*paxos retention"}, {250, "^$"}, {100, "^$"},
-		{39, "below_reserve=true.*paxos retention"}, {41, "^$"}, {900, "below_reserve=false"}, {239, "filling up"},
+		{39, "nearly full.*below_reserve=true.*paxos trim or paxos retention"}, {41, "^$"}, {900, "room again.*below_reserve=false"}, {239, "filling up"},
 	} {
 		log.Reset()
 		before := w.space

@@ -209,7 +209,8 @@ func (s *Status) WriteText(out io.Writer) error {
 		fmt.Fprintln(t, "the members could not be read in time; raise --timeout")
 	}
 	if s.Full {
-		fmt.Fprintln(t, "Clients wait, because no majority of the voters runs and has disk space.\nStart those that are down, bound the list with 'paxos retention', or free space.")
+		fmt.Fprintln(t, "Clients wait, because no majority of the voters runs and has disk space.\n"+
+			"Drop old values with 'paxos trim' or 'paxos retention', free space, or start the voters that are down.")
 	} else if voters, _ := s.count(roleVoter); s.Leader != 0 && voters > 0 {
 		fmt.Fprint(t, cli.RedundancyLine(s.redundancy()))
 	}
