@@ -30,13 +30,46 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 		t.Run(p.Path, func(t *testing.T) {
 			t.Parallel()
 			for program, call := range map[string]string{"python3": "python3 ", "node": "node sdk/"} {
-				if slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, call) }) {
+				if calls(p, call) {
 					needs.Interpreter(t, program)
 				}
 			}
-			runPage(t, p, binary)
+			if calls(p, "logrotate ") {
+				needs.Programs(t, "logrotate", "flock")
+			}
+			runPages(t, binary, p)
 		})
 	}
+}
+
+// A newcomer pastes both pages into one shell, and may begin with either.
+func TestTheFirstPagesRunInOneShell(t *testing.T) {
+	needs.LongRun(t)
+	needs.Namespaces(t, "ip", "mount")
+	binary := build(t)
+	readme, quickStart := page(t, "README.md"), page(t, "docs/start/quickstart.md")
+	for _, order := range [][]*doctest.Page{{readme, quickStart}, {quickStart, readme}} {
+		t.Run(order[0].Path, func(t *testing.T) {
+			t.Parallel()
+			runPages(t, binary, order...)
+		})
+	}
+}
+
+func page(t *testing.T, path string) *doctest.Page {
+	t.Helper()
+	for _, p := range pages(t) {
+		if p.Path == path {
+			return p
+		}
+	}
+	t.Fatalf("there is no page %s", path)
+	return nil
+}
+
+// calls reports whether one of the commands of a page has this text.
+func calls(p *doctest.Page, text string) bool {
+	return slices.ContainsFunc(toRun(p), func(b doctest.Block) bool { return strings.Contains(b.Text, text) })
 }
 
 // toRun returns the blocks of commands to run.
@@ -49,16 +82,19 @@ func toRun(p *doctest.Page) (blocks []doctest.Block) {
 	return blocks
 }
 
-func runPage(t *testing.T, p *doctest.Page, binary string) {
+// runPages runs the commands of some pages in one shell.
+func runPages(t *testing.T, binary string, all ...*doctest.Page) {
 	runtime.LockOSThread() // the shell ends with this thread, which ends with the test
 	shell, err := doctest.NewShell(root(t), binary, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer shell.Close()
-	for _, b := range toRun(p) {
-		if err := runBlock(t.Context(), shell, &b); err != nil {
-			t.Fatalf("%s:%d: %v", p.Path, b.Line, err)
+	for _, p := range all {
+		for _, b := range toRun(p) {
+			if err := runBlock(t.Context(), shell, &b); err != nil {
+				t.Fatalf("%s:%d: %v", p.Path, b.Line, err)
+			}
 		}
 	}
 }
