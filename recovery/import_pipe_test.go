@@ -354,7 +354,7 @@ func TestThePipeOfARotatedLogIsRefusedAtItsFirstLine(t *testing.T) {
 
 func TestALastLineWithoutANewlineIsReportedAndMustNotGrow(t *testing.T) {
 	for _, c := range []struct{ text, later, want string }{
-		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 -F FILE | paxos import CLUSTER - --format text"},
+		{"a\n\npaid 25", "a\n\npaid 25000\n", "tail -n +3 -f FILE | paxos import CLUSTER - --format text"},
 		{"1\n\n25", "1\n\n25000\n7\n", "--format values"},
 		{"a\n\npaid 25", "a\n", "too short; use the original file"},
 		{"a\n\npaid 25", "b\n\npaid 25000\n", "differ"},

@@ -52,7 +52,7 @@ func (m *Import) compare(n uint64, before uint32) error {
 	case j.inDoubt():
 		return fmt.Errorf("line %d has grown since; first finish with a copy of the file that ends where it did then", m.lines.line)
 	}
-	rest := fmt.Sprintf("tail -n +%d -F FILE", m.lines.line)
+	rest := fmt.Sprintf("tail -n +%d -f FILE", m.lines.line)
 	if m.Follow { // the pipe may join or filter files, so only its own lines have these numbers
 		rest = fmt.Sprintf("YOUR_PIPE | sed -un '%d,$p'", m.lines.line)
 	}

@@ -57,7 +57,8 @@ FILE may also come before CLUSTER if it is "-" or begins with a number or a stri
 
 The lines of a pipe are sent as they arrive. At a signal or a bad line, the pipe's whole lines
 before it are appended within --timeout, and the exit code is 1. A last line without a newline
-is imported with a warning, so read a file that is still being written through 'tail -F'.
+is imported with a warning, so read a file that is still being written through 'tail -f'.
+For a log that is rotated, see docs/servers/audit-log.md.
 
 The journal FILE.import records the progress. To continue after an interruption, or with a
 file that has grown, run the command again with the same input from line 1: no value is
@@ -68,7 +69,7 @@ To import a file again, remove its journal first.`,
 		Example: `  paxos import servers list.ndjson
   paxos import servers names.txt --format text
   seq 1000 | paxos import servers - --journal numbers.import
-  tail -n +1 -F app.log | paxos import servers - --format text --journal app.import`,
+  tail -n +1 -f app.log | paxos import servers - --format text --journal app.import`,
 		Annotations: cli.ExitsTo(cli.ExitStorage).With(cli.ExitRefused, "another import uses the journal").With(cli.ExitStorage, "the file or the journal cannot be read or written"),
 		Args:        cobra.ExactArgs(2),
 		RunE:        cli.Action(f.run),
@@ -218,7 +219,7 @@ func withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
 			note(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
 		},
 		Unfinished: func(line uint64) {
-			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'tail -n +1 -F FILE | paxos import CLUSTER - --journal JOURNAL'", line)
+			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'tail -n +1 -f FILE | paxos import CLUSTER - --journal JOURNAL'", line)
 		},
 	}
 }
