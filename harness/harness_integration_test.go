@@ -60,7 +60,7 @@ func TestRealProcessesThatAreKilled(t *testing.T) {
 func TestAKillAfterTheLastValueIsNoted(t *testing.T) {
 	p := newRealWorkspace(t)
 	out := p.run(filepath.Join(p.dir, "outer/run_kill.sh"), "../project", "1", "acceptor", "acceptor", "acceptor")
-	if !strings.Contains(out, "no values are in flight") {
+	if !strings.Contains(out, "meets an idle cluster") {
 		t.Errorf("the run does not report that its kills met an idle cluster:\n%s", out)
 	}
 }

@@ -73,7 +73,7 @@ kills=$((rounds * ${#steps[@]}))
 for ((kill = 0; kill < kills; kill++)); do
     wait_for "${HARNESS_WAIT_CLIENTS:-300}" printed $((total * kill / (kills + 1) + 1)) "$out/learn1" ||
         fail "learner 1 has stopped printing"
-    printed "$total" "$out/learn1" && say "note: no values are in flight any more; raise COUNT, or set a timeout in paxos.conf"
+    printed "$total" "$out/learn1" && say "note: all values are learned, so this kill meets an idle cluster; raise COUNT"
     hit "${steps[kill % ${#steps[@]}]}"
 done
 finish

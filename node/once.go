@@ -59,7 +59,7 @@ func (o *once) endTurn(_ context.Context, now protocol.Time) error {
 		o.feed.awaitSavePoint(o.machine.List.Length())
 	}
 	if lacksSpace {
-		return fmt.Errorf("the output lacks decided values: %w up to the reserve; free space for %s, or bound the list with paxos retention", storage.ErrDiskFull, o.o.DataDir)
+		return fmt.Errorf("the output lacks decided values: %w up to the reserve; free space for %s, or drop old values with paxos trim", storage.ErrDiskFull, o.o.DataDir)
 	}
 	if !o.known {
 		return errUnconfirmed

@@ -1,5 +1,5 @@
 // Package recovery repairs what a cluster cannot repair itself: it makes new stores from what is
-// left of a list. docs/reference/recovery.md lists the tools, their purposes, and what each of them loses.
+// left of a list. docs/reference/recovery.md shows when to use each tool, and docs/reference/limits.md what it can lose.
 //
 // # New stores
 //

@@ -170,7 +170,7 @@ func responseError(server string, status int, body []byte) *Error {
 			const message = "a proxy has refused the request as too large; raise its limit, in nginx client_max_body_size"
 			return &Error{Code: codeTooLarge, Message: message, Outcome: NotDone, Server: server}
 		}
-		return badAnswer(server, fmt.Sprintf("status %d %s without an API error, so it comes from a proxy or a program other than a list server", status, http.StatusText(status)))
+		return badAnswer(server, fmt.Sprintf("status %d %s without an API error (is this a list server?)", status, http.StatusText(status)))
 	}
 	e := &Error{Code: a.Error.Code, Message: a.Error.Message, Outcome: a.Error.Outcome, Server: server, First: a.Error.First, Length: a.Error.Length}
 	switch {
