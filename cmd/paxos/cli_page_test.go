@@ -43,7 +43,7 @@ func commandLinePage() string {
 		}
 		p.print("- **%s**: %s\n", list.Title, strings.Join(links, ", "))
 	}
-	p.print("- [Common flags](#common-flags), [exit codes](#exit-codes)\n")
+	p.print("- [Common flags](#common-flags), [exit codes](troubleshooting.md#exit-codes)\n")
 	p.print("\n%s\n", markdown(strings.SplitN(root.Long, "\n\n", 3)[2]))
 	for _, list := range lists {
 		p.print("## %s\n\n", list.Title)
@@ -53,11 +53,7 @@ func commandLinePage() string {
 	}
 	p.print("## Common flags\n\nSeveral commands have these flags, with the same meaning.\n\n")
 	p.flags(p.common)
-	p.print("## Exit codes\n\n[troubleshooting.md](troubleshooting.md#exit-codes) lists the remedies.\n\n| code | meaning |\n| --- | --- |\n")
-	for _, c := range cli.ExitCodesOf(root) {
-		p.print("| %d | %s |\n", c.Code, c.Meaning)
-	}
-	return p.text.String()
+	return strings.TrimSuffix(p.text.String(), "\n")
 }
 
 // cliPage writes a page in Markdown.
@@ -101,7 +97,7 @@ func (p *cliPage) command(cmd *cobra.Command, level string) {
 			codes = append(codes, fmt.Sprintf("%s (%s)", text, inline(c.Meaning)))
 		}
 	}
-	p.print("[Exit codes](#exit-codes): %s.\n\n", strings.Join(codes, ", "))
+	p.print("[Exit codes](troubleshooting.md#exit-codes): %s.\n\n", strings.Join(codes, ", "))
 	for _, c := range cmd.Commands() {
 		p.command(c, level+"#")
 	}
