@@ -94,7 +94,7 @@ that name. Folders, journals, and the token and certificates of 'start-servers' 
 names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
 
 Numbers are decimal, even with leading zeros: 0100 is one hundred. A flag with one
-number of BYTES also takes a unit, as in 32MiB.
+number of BYTES or SECONDS also takes a unit, as in 32MiB or 500ms.
 
 Wherever a command takes --json, it also takes --output json and -o json.`,
 		Example: `  paxos demo

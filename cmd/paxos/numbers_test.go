@@ -68,3 +68,21 @@ func TestNoFlagAcceptsNaN(t *testing.T) {
 		}
 	})
 }
+
+func TestATimeoutInSecondsTakesAUnit(t *testing.T) {
+	count := 0
+	eachFlag(func(name string, v pflag.Value) {
+		if !strings.HasSuffix(name, " --timeout") || !strings.HasPrefix(v.Type(), "float") {
+			return
+		}
+		count++
+		for text, want := range map[string]string{"3": "3", "0": "0", "0.5": "0.5", "3s": "3", "500ms": "0.5", "1m30s": "90"} {
+			if err := v.Set(text); err != nil || v.String() != want {
+				t.Errorf("%s %s is %s, %v; want %s", name, text, v, err, want)
+			}
+		}
+	})
+	if count == 0 {
+		t.Error("no timeout found")
+	}
+}

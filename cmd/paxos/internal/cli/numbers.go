@@ -2,8 +2,10 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 )
@@ -11,14 +13,18 @@ import (
 // ReadAsTyped keeps a numeric flag from reading its argument as a number that the user did not mean.
 // It leaves other flags unchanged. Lists of integers are always decimal.
 func ReadAsTyped(f *pflag.Flag) {
+	placeholder, _ := pflag.UnquoteUsage(f)
 	switch strings.TrimRight(f.Value.Type(), "0123456789") {
 	case "int", "uint":
 		f.Value = decimalValue{f.Value}
-		if placeholder, _ := pflag.UnquoteUsage(f); placeholder == "BYTES" {
+		if placeholder == "BYTES" {
 			f.Value = bytesValue{f.Value}
 		}
 	case "float":
 		f.Value = floatValue{f.Value}
+		if placeholder == "SECONDS" {
+			f.Value = secondsValue{f.Value}
+		}
 	}
 }
 
@@ -50,6 +56,16 @@ type floatValue struct{ pflag.Value }
 func (v floatValue) Set(text string) error {
 	if strings.EqualFold(text, "nan") {
 		return errors.New("want a number, such as 5 or 0.5")
+	}
+	return v.Value.Set(text)
+}
+
+// secondsValue is a flag that also takes the units of a time.Duration.
+type secondsValue struct{ pflag.Value }
+
+func (v secondsValue) Set(text string) error {
+	if d, err := time.ParseDuration(text); err == nil {
+		text = fmt.Sprint(d.Seconds())
 	}
 	return v.Value.Set(text)
 }
