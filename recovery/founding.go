@@ -68,7 +68,7 @@ func isUnfit(s Source) bool {
 }
 
 // planList chooses what the new store begins with: a list that is fetched from
-// the running cluster, or else nothing, like a server with --join.
+// the running cluster, if it fits, or else nothing, like a server with --join.
 //
 // Nothing shows that another source is a prefix of the cluster's history. After all servers were put back to a snapshot, a
 // later backup or store has their ids, and may even have their values, but in other instances. The member would skip those instances.

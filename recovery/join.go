@@ -64,7 +64,7 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if err := j.planList(ctx, p); err != nil {
 		return err
 	}
-	if err := j.checkRoom(ctx); err != nil {
+	if err := j.checkRoom(ctx, sizeOf(j.Source)); err != nil {
 		return err
 	}
 	p.found("cluster %s is running, with %s", j.cluster, describeMembers(j.members.Members))
@@ -117,9 +117,8 @@ func (j *Join) check() error {
 	return nil
 }
 
-// checkRoom returns an error unless the volume has room for the source, and for the cluster's list, which may be much longer.
-func (j *Join) checkRoom(ctx context.Context) error {
-	bytes := sizeOf(j.Source)
+// checkRoom returns an error unless the volume has room for a source of that many bytes, and for the cluster's list, which may be much longer.
+func (j *Join) checkRoom(ctx context.Context, bytes int64) error {
 	if servers, ok := j.Cluster.(interface {
 		Status(context.Context, string) (listclient.Status, error)
 	}); ok {
@@ -131,6 +130,23 @@ func (j *Join) checkRoom(ctx context.Context) error {
 	}
 	// The server's own reserve is unknown here, so this is the least that a default gives.
 	return rebuilds.CheckRoom(j.Folder.dir, rebuilds.CopyBytes(bytes), rebuilds.Reserve{Bytes: rebuilds.TrimBytes, Percent: 1})
+}
+
+// makeRoom is checkRoom for a prepared source. If a fetched list takes the space that the new store needs,
+// it drops that list. The store then begins empty, and the server copies the list from the others.
+func (j *Join) makeRoom(ctx context.Context, report func(string, ...any)) error {
+	bytes := sizeOf(j.Source)
+	err := j.checkRoom(ctx, bytes)
+	fetched, isFetched := j.Source.(*fetchedSource)
+	if !isFetched || !errors.Is(err, rebuilds.ErrNoRoom) {
+		return err
+	}
+	report("dropping the fetched list for lack of space; the server will get it from the others")
+	j.empty = true
+	if err := fetched.file.Truncate(0); err != nil {
+		return fmt.Errorf("drop the fetched list: %w", err)
+	}
+	return j.checkRoom(ctx, bytes)
 }
 
 // agrees compares the end of the source's list with the cluster's list. That cannot show that they are
@@ -203,7 +219,7 @@ func (j *Join) do(ctx context.Context, p *Plan, report func(string, ...any)) err
 	if err := j.checkFounding(); err != nil { // a fetched list may have come from another server
 		return err
 	}
-	if err := cmp.Or(j.checkRoom(ctx), rebuilds.CheckWritable(j.Folder.dir)); err != nil { // a fetched list has taken space
+	if err := cmp.Or(j.makeRoom(ctx, report), rebuilds.CheckWritable(j.Folder.dir)); err != nil {
 		return err
 	}
 	leaving, err := j.leaving()
