@@ -80,7 +80,7 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if j.empty {
 		planEmpty(p, j.Source)
 	} else {
-		p.step("create a new store with this list, a new store id, and no promises or votes")
+		p.step("create a new store with this list (without it if space is short), a new store id, and no promises or votes")
 	}
 	if err := j.Folder.planInstall(p); err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 )
@@ -35,13 +36,14 @@ func TestARebuildNeedsRoomForTheStoreButNotForTheFetchedListBesideIt(t *testing.
 	rebuild := []string{"repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--node", s.Address(3), "--yes"}
 
 	_, stdout, stderr := call(t, "", rebuild...)
+	contains(t, stderr, "dropping the fetched list")
 	contains(t, stderr, "no space for a new store")
 	if strings.Contains(stdout+stderr, "removing member") {
-		t.Errorf("a store that does not fit has changed the members:\n%s%s", stdout, stderr)
+		t.Fatalf("a store that does not fit has changed the members:\n%s%s", stdout, stderr)
 	}
 
 	needs.ResizeDisk(t, disk, "64m")
-	s.paxos(rebuild...)
+	ends(t, cli.ExitOK, "dropping the fetched list", rebuild...)
 	ok(t, s.Start(3))
 	s.settled(s.File(), 1, 2, 4)
 	if got := s.paxos("list", s.File(), "--server", "3"); strings.ReplaceAll(got, `"`, "") != lines.String() {
