@@ -81,7 +81,10 @@ type lifecycle struct {
 	swapped sync.Map // addresses that lead to other ones
 	ledger  ledger
 	round   harm
-	era     string // the founding id of the cluster when it was last whole
+	era     string       // the founding id of the cluster when it was last whole
+	stores  memberStores // at the same time
+	// wentBack is set if an earlier round had an older copy or a rival, so that a member's id may have been given out twice.
+	wentBack bool
 }
 
 // harm records what has happened since the cluster was whole, and thus what the product still promises.
@@ -95,6 +98,8 @@ type harm struct {
 	amnesia bool
 	// olderCopy is set if a store was put back to a snapshot of this cluster, so that an instance may be decided twice.
 	olderCopy bool
+	// otherBranch is set if that snapshot is from a history in which a member's id belonged to another store.
+	otherBranch bool
 	// rival is set if a second cluster may have begun in a way that no server can prevent.
 	rival bool
 }

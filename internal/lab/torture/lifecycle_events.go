@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"paxos/storage"
@@ -211,90 +209,11 @@ func (l *lifecycle) restoreBackup(ctx context.Context, r *rand.Rand) error {
 	return l.startAll(ctx, r)
 }
 
-// snapshot is a copy of a store's folder at one moment.
-type snapshot struct {
-	folder string
-	era    string
-}
-
-func (l *lifecycle) takeSnapshot(h *host) error {
-	s := snapshot{folder: l.newPath("snapshot"), era: l.era}
-	l.log.Printf("copy %s to %s", h.name, s.folder)
-	h.snapshots = append(h.snapshots, s)
-	l.site.Freeze()
-	return copySparse(s.folder, h.spec.Store)
-}
-
 // exchange ends the server of a host, and changes its folder.
 func (l *lifecycle) exchange(r *rand.Rand, h *host, change func(store string) error) error {
 	l.round.hurt = append(l.round.hurt, h)
 	h.sound = false
 	return errors.Join(pick(r, l.kill, l.stop)(h.machine), l.tamper(func() error { return change(h.spec.Store) }))
-}
-
-func (l *lifecycle) putBack(r *rand.Rand, h *host, s snapshot) error {
-	l.log.Printf("put %s back to %s", h.name, s.folder)
-	l.round.amnesia = true
-	l.round.olderCopy = l.round.olderCopy || s.era == l.era
-	l.round.rival = l.round.rival || s.era != l.era
-	err := l.exchange(r, h, func(store string) error { return errors.Join(os.RemoveAll(store), copySparse(store, s.folder)) })
-	h.sound = s.era == l.era
-	h.enlarge()
-	return err
-}
-
-func (l *lifecycle) putOneBack(_ context.Context, r *rand.Rand) error {
-	h := l.drawHost(r)
-	if len(h.snapshots) == 0 {
-		return nil
-	}
-	return errors.Join(l.putBack(r, h, pick(r, h.snapshots[0], pick(r, h.snapshots...))), l.start(h.machine))
-}
-
-// putAllBack takes snapshots of the volumes one after the other, as a backup tool does, and starts all servers from them.
-func (l *lifecycle) putAllBack(ctx context.Context, r *rand.Rand) (err error) {
-	for _, h := range shuffled(r, l.deployed()) {
-		err = errors.Join(err, l.takeSnapshot(h), l.pass(ctx, drawPause(r)))
-	}
-	for _, h := range l.deployed() {
-		err = errors.Join(err, l.putBack(r, h, h.snapshots[len(h.snapshots)-1]))
-	}
-	return errors.Join(err, l.startAll(ctx, r))
-}
-
-// offerAbandonedBackup makes a backup, puts all volumes back to before it, and repeats a job. The
-// backup then has the ids, the length and the last value of the list, but its other value must not return.
-func (l *lifecycle) offerAbandonedBackup(ctx context.Context, r *rand.Rand) (err error) {
-	hosts := l.deployed()
-	job := firstValue + l.ledger.last
-	l.ledger.last += 3
-	startAndAppend := func(first int64) (err error) {
-		for _, h := range hosts {
-			err = errors.Join(err, l.start(h.machine))
-		}
-		body := fmt.Sprintf(`{"values": [%s, %s]}`, padded(first, paddedBytes), padded(job, paddedBytes))
-		return errors.Join(err, l.awaitReady(ctx, hosts), l.ask(ctx, hosts[0].machine, http.MethodPost, "/v1/list", body, nil))
-	}
-	for _, h := range hosts {
-		err = errors.Join(err, l.stop(h.machine), l.takeSnapshot(h))
-	}
-	backup := l.newPath("backup")
-	err = errors.Join(err, startAndAppend(job+1), l.command(ctx, r, hosts, "backup", theCluster, backup))
-	for _, h := range hosts {
-		err = errors.Join(err, l.putBack(r, h, h.snapshots[len(h.snapshots)-1]))
-	}
-	if err := errors.Join(err, startAndAppend(job+2)); err != nil {
-		return err
-	}
-	restored := l.newPath("restored")
-	if err := l.command(ctx, r, hosts, "restore", backup, restored, "--cluster", theCluster, "--node", l.scratch.address, "--yes"); err != nil {
-		return err
-	}
-	export, err := l.run(ctx, r, nil, "export", restored)
-	if strings.Contains(string(export.stdout), fmt.Sprint(job+1)) {
-		return fmt.Errorf("%w: a new member has a value that the cluster has abandoned", errSplit)
-	}
-	return errors.Join(err, export.err, l.refresh(ctx), l.removeAt(ctx, r, l.scratch.address))
 }
 
 // wipe empties one volume, or sometimes several at once.

@@ -259,6 +259,10 @@ func (l *lifecycle) endRound(ctx context.Context, r *rand.Rand, c condition) err
 	if err := errors.Join(err, l.awaitMajority(ctx, l.refresh), l.audit()); err != nil {
 		return err
 	}
+	if l.stores, err = storesOf(l.deployed()); err != nil {
+		return err
+	}
+	l.wentBack = l.wentBack || l.round.olderCopy || l.round.rival
 	l.round = harm{voters: l.deployed()}
 	for _, h := range l.deployed() {
 		h.standing = l.standing

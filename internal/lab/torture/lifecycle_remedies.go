@@ -31,6 +31,7 @@ var (
 	moveAside = regexp.MustCompile(`move this folder aside`)
 	leaveOut  = regexp.MustCompile(`leave [a-z ]+ out`)
 	oneOnly   = regexp.MustCompile(`those of one cluster only`)
+	twoStores = regexp.MustCompile(`server \d+ has store \w+, by`)
 	makeRoom  = regexp.MustCompile(`free space|larger volume`)
 )
 
@@ -216,7 +217,7 @@ func (l *lifecycle) beginAnew(ctx context.Context, r *rand.Rand, c condition, _ 
 	if err != nil && leaveOut.MatchString(err.Error()) {
 		first, err = l.unite(ctx, r, sound)
 	}
-	if err != nil && oneOnly.MatchString(err.Error()) && l.round.olderCopy { // a snapshot may have values that an earlier round discarded
+	if err != nil && l.round.explainsTwoHistories(err) {
 		first, err = l.unite(ctx, r, slices.Concat(l.round.unhurt(), sound)[:1])
 	}
 	if err != nil {
@@ -237,6 +238,12 @@ func (l *lifecycle) beginAnew(ctx context.Context, r *rand.Rand, c condition, _ 
 		}
 	}
 	return err
+}
+
+// explainsTwoHistories reports whether a snapshot explains why `paxos repair new-cluster` has found two histories
+// in sound stores: it may have values or members that an earlier round discarded.
+func (h *harm) explainsTwoHistories(refusal error) bool {
+	return h.olderCopy && oneOnly.MatchString(refusal.Error()) || h.otherBranch && twoStores.MatchString(refusal.Error())
 }
 
 // unite runs `paxos repair new-cluster`, and returns the host that has the new store.

@@ -124,3 +124,23 @@ func TestOnlyAnOlderCopyExcusesADivergedVoter(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyASnapshotOfAnAbandonedHistoryExcusesTwoStoresForOneMember(t *testing.T) {
+	refusal := errors.New("by n2/store server 2 has store 971ec3ef59cd5e58, by n3/store store 7cf29793ad4a59e9")
+	for name, tc := range map[string]struct {
+		wentBack bool
+		snapshot snapshot
+		want     bool
+	}{
+		"abandoned history":        {wentBack: true, snapshot: snapshot{era: "a", stores: memberStores{1: 10, 2: 21}}, want: true},
+		"plain older copy":         {wentBack: true, snapshot: snapshot{era: "a", stores: memberStores{1: 10, 2: 20, 3: 30}}},
+		"another founding":         {wentBack: true, snapshot: snapshot{era: "b", stores: memberStores{1: 10, 2: 21}}},
+		"the product reused an id": {snapshot: snapshot{era: "a", stores: memberStores{1: 10, 2: 21}}},
+	} {
+		l := &lifecycle{era: "a", stores: memberStores{1: 10, 2: 20}, wentBack: tc.wentBack}
+		round := harm{olderCopy: true, otherBranch: l.abandoned(tc.snapshot)}
+		if got := round.explainsTwoHistories(refusal); got != tc.want {
+			t.Errorf("%s: excused %t, want %t", name, got, tc.want)
+		}
+	}
+}
