@@ -59,8 +59,9 @@ func commandLinePage() string {
 // cliPage writes a page in Markdown.
 type cliPage struct {
 	text   strings.Builder
-	common []*pflag.Flag // described at the end of the page
-	shown  []shownFlag   // described in the section of an earlier command
+	common []*pflag.Flag  // described at the end of the page
+	shown  []shownFlag    // described in the section of an earlier command
+	asking *cobra.Command // the first command that has the paragraph about the confirmation
 }
 
 type shownFlag struct {
@@ -82,7 +83,7 @@ func anchor(cmd *cobra.Command) string { return strings.ReplaceAll(heading(cmd),
 
 // command writes the section of a command and those of its subcommands.
 func (p *cliPage) command(cmd *cobra.Command, level string) {
-	p.print("%s %s\n\n%s", level, heading(cmd), markdown(cmp.Or(cmd.Long, cmd.Short+".")))
+	p.print("%s %s\n\n%s", level, heading(cmd), p.description(cmd))
 	if cmd.IsAdditionalHelpTopicCommand() {
 		p.print("\n")
 		return
@@ -101,6 +102,20 @@ func (p *cliPage) command(cmd *cobra.Command, level string) {
 	for _, c := range cmd.Commands() {
 		p.command(c, level+"#")
 	}
+}
+
+var confirmation = regexp.MustCompile(`(?s)The command prints a plan with .*? only prints the plan\.`)
+
+// description returns the text of a command. The page explains the confirmation once, and links to that place from other commands.
+func (p *cliPage) description(cmd *cobra.Command) string {
+	text := markdown(cmp.Or(cmd.Long, cmd.Short+"."))
+	if p.asking != nil {
+		return confirmation.ReplaceAllLiteralString(text, fmt.Sprintf("The command asks for confirmation, like [%s](#%s).", heading(p.asking), anchor(p.asking)))
+	}
+	if confirmation.MatchString(text) {
+		p.asking = cmd
+	}
+	return text
 }
 
 // flagsOf writes the flags of a command. The page describes each flag once, and links to that place from other commands.
