@@ -77,7 +77,7 @@ bench: ## run all benchmarks
 # COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 5"`.
 COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/reference/performance.md
 
-compare: ## run the next five targets in turn, even if one fails; needs root and an hour
+compare: ## run the next five targets in turn, even if one fails; needs root and about 80 minutes
 	$(MAKE) -k -j1 compare-single compare-writes compare-readers compare-bulk compare-long
 
 compare-single: ## measure one write at a time beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the page
