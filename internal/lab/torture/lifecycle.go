@@ -83,7 +83,7 @@ type lifecycle struct {
 	round   harm
 	era     string       // the founding id of the cluster when it was last whole
 	stores  memberStores // at the same time
-	// wentBack is set if an earlier round had an older copy or a rival, so that a member's id may have been given out twice.
+	// wentBack is set if an earlier round may have gone back in the history, so that a member's id may have been given out twice.
 	wentBack bool
 }
 
@@ -120,6 +120,11 @@ func (h *harm) healthy() []*host {
 		return nil
 	}
 	return left
+}
+
+// mayGoBack reports whether the cluster may continue from an older copy or a rival, because no majority has kept its history.
+func (h *harm) mayGoBack() bool {
+	return h.healthy() == nil && (h.olderCopy || h.rival)
 }
 
 const (

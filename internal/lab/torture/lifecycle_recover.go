@@ -262,7 +262,7 @@ func (l *lifecycle) endRound(ctx context.Context, r *rand.Rand, c condition) err
 	if l.stores, err = storesOf(l.deployed()); err != nil {
 		return err
 	}
-	l.wentBack = l.wentBack || l.round.olderCopy || l.round.rival
+	l.wentBack = l.wentBack || l.round.mayGoBack()
 	l.round = harm{voters: l.deployed()}
 	for _, h := range l.deployed() {
 		h.standing = l.standing

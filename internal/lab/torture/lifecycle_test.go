@@ -144,3 +144,14 @@ func TestOnlyASnapshotOfAnAbandonedHistoryExcusesTwoStoresForOneMember(t *testin
 		}
 	}
 }
+
+func TestAnOlderCopyCannotTakeAHealthyMajorityBack(t *testing.T) {
+	l := threeVoters(t)
+	l.round.olderCopy = true
+	for copies, want := range map[int]bool{1: false, 2: true} {
+		l.round.hurt = l.hosts[:copies]
+		if got := l.round.mayGoBack(); got != want {
+			t.Errorf("%d of 3 stores are older copies: mayGoBack is %t, want %t", copies, got, want)
+		}
+	}
+}
