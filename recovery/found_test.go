@@ -346,3 +346,26 @@ func TestANewClusterNamesTheWayPastAFolderThatItCannotUse(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestANewClusterAdvisesToLeaveOutOnlyAnEmptyStore(t *testing.T) {
+	survivor, empty, voted, damaged := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
+	makeStoreOf(t, survivor, 2, 5, valueOf, []protocol.StoreBinding{{Acceptor: 1, Store: 11}})
+	must(t, createEmpty(empty, identity(1), []protocol.Member{{ID: 1, Address: "127.0.0.1:1"}}))
+	makeStore(t, voted, 1, 0, vote(3, 1))
+	makeStore(t, damaged, 1, 0, vote(3, 1))
+	must(t, os.RemoveAll(filepath.Join(damaged, storage.LogName)))
+	ofAnotherFounding := storeOfFounding(t, 2, oldFounding+1)
+	const either = "leave one of them out"
+	for what, c := range map[string]struct{ a, b, want string }{
+		"an empty store": {survivor, empty, empty + " has no values or votes"},
+		"a list":         {survivor, storeOfFounding(t, 1, 0), either},
+		"a vote":         {ofAnotherFounding, voted, either},
+		"a missing log":  {ofAnotherFounding, damaged, either},
+	} {
+		for _, dirs := range [][]string{{c.a, c.b}, {c.b, c.a}} {
+			if _, err := lookAt(t, dirs...); !errors.Is(err, storage.ErrForeign) || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%s: %v; want %q", what, err, c.want)
+			}
+		}
+	}
+}

@@ -161,7 +161,7 @@ func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBindi
 	shown := len(s.cards) == 0
 	for i, other := range s.cards {
 		if err := checkSame(store.dir, card, s.stores[i].dir, other); err != nil {
-			return err
+			return adviseLeaveOut(err, store, s.stores[i])
 		}
 		for _, b := range bindings { // even in one cluster, such stores may have decided different values (rule 10)
 			if bound := other.Stores[b.Acceptor]; bound != 0 && bound != b.Store {
@@ -176,6 +176,26 @@ func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBindi
 	}
 	return fmt.Errorf("%w: %s and %s have neither a founding id nor a store binding in common, so they may belong to two clusters with the same name; leave one of them out",
 		storage.ErrForeign, store.dir, s.stores[0].dir)
+}
+
+// adviseLeaveOut adds to the refusal of two stores which of them to leave out. A founder
+// that was started on an emptied folder counts as a second cluster, but often has an empty store.
+func adviseLeaveOut(refusal error, a, b *Stopped) error {
+	for _, store := range []*Stopped{a, b} {
+		if store.isEmpty() {
+			return fmt.Errorf("%w; the store in %s has no values or votes, so leave it out", refusal, store.dir)
+		}
+	}
+	return fmt.Errorf("%w; leave one of them out", refusal)
+}
+
+// isEmpty reports whether a store is known to hold no value. One that has applied nothing may have the only votes for some.
+func (s *Stopped) isEmpty() bool {
+	if s.Applied() > 0 {
+		return false
+	}
+	votes, damage, err := s.Above()
+	return votes == 0 && damage == nil && err == nil
 }
 
 // bind ties an import to the founding of its cluster, if that is known.

@@ -146,7 +146,7 @@ func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error 
 	case id.Role != protocol.RoleServer:
 		return fmt.Errorf("%w: %s is the store of %s; only a list server can start a new cluster", storage.ErrForeign, store.dir, id)
 	case other != nil:
-		return fmt.Errorf("%w: leave one of them out", other)
+		return adviseLeaveOut(other, store, s.stores[0])
 	case seen[id.ID] != "":
 		return fmt.Errorf("%w: %s and %s are both stores of server %s; name only the latest one", storage.ErrForeign, seen[id.ID], store.dir, id.ID)
 	case store.Head() == nil:
