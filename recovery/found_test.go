@@ -356,11 +356,15 @@ func TestANewClusterAdvisesToLeaveOutOnlyAnEmptyStore(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(damaged, storage.LogName)))
 	ofAnotherFounding := storeOfFounding(t, 2, oldFounding+1)
 	const either = "leave one of them out"
+	named := empty + " has no values or votes"
 	for what, c := range map[string]struct{ a, b, want string }{
-		"an empty store": {survivor, empty, empty + " has no values or votes"},
-		"a list":         {survivor, storeOfFounding(t, 1, 0), either},
-		"a vote":         {ofAnotherFounding, voted, either},
-		"a missing log":  {ofAnotherFounding, damaged, either},
+		"an empty store":                  {survivor, empty, named},
+		"an empty store with the same id": {storeOfFounding(t, 1, oldFounding), empty, named},
+		"an empty store that is unknown":  {ofAnotherFounding, empty, named},
+		"two lists with the same id":      {survivor, storeOfFounding(t, 2, oldFounding), "name only the latest one"},
+		"a list":                          {survivor, storeOfFounding(t, 1, 0), either},
+		"a vote":                          {ofAnotherFounding, voted, either},
+		"a missing log":                   {ofAnotherFounding, damaged, either},
 	} {
 		for _, dirs := range [][]string{{c.a, c.b}, {c.b, c.a}} {
 			if _, err := lookAt(t, dirs...); !errors.Is(err, storage.ErrForeign) || !strings.Contains(err.Error(), c.want) {

@@ -161,12 +161,12 @@ func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBindi
 	shown := len(s.cards) == 0
 	for i, other := range s.cards {
 		if err := checkSame(store.dir, card, s.stores[i].dir, other); err != nil {
-			return adviseLeaveOut(err, store, s.stores[i])
+			return fmt.Errorf("%w; %s", err, adviseOnPair(store, s.stores[i], leaveEitherOut))
 		}
 		for _, b := range bindings { // even in one cluster, such stores may have decided different values (rule 10)
 			if bound := other.Stores[b.Acceptor]; bound != 0 && bound != b.Store {
-				return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders may belong to two clusters with the same name; leave one of them out",
-					storage.ErrForeign, s.stores[i].dir, b.Acceptor, bound, store.dir, b.Store)
+				return fmt.Errorf("%w: by %s server %s has store %s, by %s store %s: the folders may belong to two clusters with the same name; %s",
+					storage.ErrForeign, s.stores[i].dir, b.Acceptor, bound, store.dir, b.Store, adviseOnPair(store, s.stores[i], leaveEitherOut))
 			}
 		}
 		shown = shown || meeting.Meet(card, other).Relation == meeting.Same
@@ -174,19 +174,21 @@ func (s *Survivors) checkFounding(store *Stopped, bindings []protocol.StoreBindi
 	if s.cards = append(s.cards, card); shown {
 		return nil
 	}
-	return fmt.Errorf("%w: %s and %s have neither a founding id nor a store binding in common, so they may belong to two clusters with the same name; leave one of them out",
-		storage.ErrForeign, store.dir, s.stores[0].dir)
+	return fmt.Errorf("%w: %s and %s have neither a founding id nor a store binding in common, so they may belong to two clusters with the same name; %s",
+		storage.ErrForeign, store.dir, s.stores[0].dir, adviseOnPair(store, s.stores[0], leaveEitherOut))
 }
 
-// adviseLeaveOut adds to the refusal of two stores which of them to leave out. A founder
-// that was started on an emptied folder counts as a second cluster, but often has an empty store.
-func adviseLeaveOut(refusal error, a, b *Stopped) error {
+const leaveEitherOut = "leave one of them out"
+
+// adviseOnPair returns the remedy for two stores that do not fit together. An empty store can always be left out.
+// It is what remains of a founder that was started on an emptied folder, or of a rebuild that has fetched nothing yet.
+func adviseOnPair(a, b *Stopped, otherwise string) string {
 	for _, store := range []*Stopped{a, b} {
 		if store.isEmpty() {
-			return fmt.Errorf("%w; the store in %s has no values or votes, so leave it out", refusal, store.dir)
+			return fmt.Sprintf("the store in %s has no values or votes, so leave it out", store.dir)
 		}
 	}
-	return fmt.Errorf("%w; leave one of them out", refusal)
+	return otherwise
 }
 
 // isEmpty reports whether a store is known to hold no value. One that has applied nothing may have the only votes for some.

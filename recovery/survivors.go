@@ -76,7 +76,7 @@ func (s *Survivors) Look(p *Plan) (err error) {
 func (s *Survivors) readAll(p *Plan) error {
 	s.votes = voteSet{}
 	s.whole = map[protocol.NodeID]bool{}
-	seen := map[protocol.NodeID]string{}
+	seen := map[protocol.NodeID]*Stopped{}
 	for i, f := range s.Folders {
 		store, err := OpenStopped(f.dir)
 		if errors.Is(err, storage.ErrCorrupt) && len(s.Folders) > 1 {
@@ -140,19 +140,20 @@ func (s *Survivors) reportLonger(p *Plan) {
 }
 
 // fits returns an error unless the stores belong to different members of one cluster.
-func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]string) error {
+func (s *Survivors) fits(store *Stopped, seen map[protocol.NodeID]*Stopped) error {
 	id := store.Identity()
 	switch other := checkSame(store.dir, cardOf(store), s.stores[0].dir, cardOf(s.stores[0])); {
 	case id.Role != protocol.RoleServer:
 		return fmt.Errorf("%w: %s is the store of %s; only a list server can start a new cluster", storage.ErrForeign, store.dir, id)
 	case other != nil:
-		return adviseLeaveOut(other, store, s.stores[0])
-	case seen[id.ID] != "":
-		return fmt.Errorf("%w: %s and %s are both stores of server %s; name only the latest one", storage.ErrForeign, seen[id.ID], store.dir, id.ID)
+		return fmt.Errorf("%w; %s", other, adviseOnPair(store, s.stores[0], leaveEitherOut))
+	case seen[id.ID] != nil:
+		return fmt.Errorf("%w: %s and %s are both stores of server %s; %s",
+			storage.ErrForeign, seen[id.ID].dir, store.dir, id.ID, adviseOnPair(store, seen[id.ID], "name only the latest one"))
 	case store.Head() == nil:
 		return fmt.Errorf("%s: the store has no list yet; leave it out", store.dir)
 	}
-	seen[id.ID] = store.dir
+	seen[id.ID] = store
 	return nil
 }
 
