@@ -255,7 +255,7 @@ func (l *lifecycle) unite(ctx context.Context, r *rand.Rand, survivors []*host) 
 		command = append(command, h.spec.Store)
 	}
 	if err := errors.Join(err, l.must(ctx, r, command...)); err != nil {
-		return nil, err
+		return l.uniteAsAdvised(ctx, r, survivors, err)
 	}
 	for _, h := range survivors[1:] { // the command chooses the folder
 		if made, err := storage.ReadIdentity(h.spec.Store); err == nil && made.Cluster != old.Cluster {
@@ -265,4 +265,18 @@ func (l *lifecycle) unite(ctx context.Context, r *rand.Rand, survivors []*host) 
 		}
 	}
 	return first, nil
+}
+
+// uniteAsAdvised runs `paxos repair new-cluster` again if its refusal names an empty store or a full disk.
+func (l *lifecycle) uniteAsAdvised(ctx context.Context, r *rand.Rand, survivors []*host, refusal error) (*host, error) {
+	for _, h := range survivors {
+		switch {
+		case strings.Contains(refusal.Error(), h.spec.Store+" has no values or votes"):
+			return l.unite(ctx, r, filter(survivors, func(other *host) bool { return other != h }))
+		case makeRoom.MatchString(refusal.Error()) && h.lowOnSpace():
+			h.cure()
+			return l.unite(ctx, r, survivors)
+		}
+	}
+	return nil, refusal
 }
