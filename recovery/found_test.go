@@ -354,17 +354,22 @@ func TestANewClusterAdvisesToLeaveOutOnlyAnEmptyStore(t *testing.T) {
 	makeStore(t, voted, 1, 0, vote(3, 1))
 	makeStore(t, damaged, 1, 0, vote(3, 1))
 	must(t, os.RemoveAll(filepath.Join(damaged, storage.LogName)))
+	founder := t.TempDir()
+	makeStoreOf(t, founder, 1, 0, valueOf, []protocol.StoreBinding{{Acceptor: 3, Store: 33}})
 	ofAnotherFounding := storeOfFounding(t, 2, oldFounding+1)
+	withAnotherBinding := storeOfFounding(t, 2, oldFounding, protocol.StoreBinding{Acceptor: 3, Store: 34})
 	const either = "leave one of them out"
-	named := empty + " has no values or votes"
+	const isEmpty = " has no values or votes"
 	for what, c := range map[string]struct{ a, b, want string }{
-		"an empty store":                  {survivor, empty, named},
-		"an empty store with the same id": {storeOfFounding(t, 1, oldFounding), empty, named},
-		"an empty store that is unknown":  {ofAnotherFounding, empty, named},
-		"two lists with the same id":      {survivor, storeOfFounding(t, 2, oldFounding), "name only the latest one"},
-		"a list":                          {survivor, storeOfFounding(t, 1, 0), either},
-		"a vote":                          {ofAnotherFounding, voted, either},
-		"a missing log":                   {ofAnotherFounding, damaged, either},
+		"an empty store":                      {survivor, empty, empty + isEmpty},
+		"an empty store with the same id":     {storeOfFounding(t, 1, oldFounding), empty, empty + isEmpty},
+		"an empty store that is unknown":      {ofAnotherFounding, empty, empty + isEmpty},
+		"an empty store of another founding":  {ofAnotherFounding, founder, founder + isEmpty},
+		"an empty store with another binding": {withAnotherBinding, founder, founder + isEmpty},
+		"two lists with the same id":          {survivor, storeOfFounding(t, 2, oldFounding), "name only the latest one"},
+		"a list":                              {survivor, storeOfFounding(t, 1, 0), either},
+		"a vote":                              {ofAnotherFounding, voted, either},
+		"a missing log":                       {ofAnotherFounding, damaged, either},
 	} {
 		for _, dirs := range [][]string{{c.a, c.b}, {c.b, c.a}} {
 			if _, err := lookAt(t, dirs...); !errors.Is(err, storage.ErrForeign) || !strings.Contains(err.Error(), c.want) {

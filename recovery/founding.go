@@ -191,7 +191,7 @@ func adviseOnPair(a, b *Stopped, otherwise string) string {
 	return otherwise
 }
 
-// isEmpty reports whether a store is known to hold no value. One that has applied nothing may have the only votes for some.
+// isEmpty reports whether a store is known to hold no value. One that has applied nothing may have the only votes for some values.
 func (s *Stopped) isEmpty() bool {
 	if s.Applied() > 0 {
 		return false
