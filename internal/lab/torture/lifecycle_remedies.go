@@ -269,11 +269,15 @@ func (l *lifecycle) unite(ctx context.Context, r *rand.Rand, survivors []*host) 
 
 // uniteAsAdvised runs `paxos repair new-cluster` again if its refusal names an empty store or a full disk.
 func (l *lifecycle) uniteAsAdvised(ctx context.Context, r *rand.Rand, survivors []*host, refusal error) (*host, error) {
+	if violation(refusal) != nil {
+		return nil, refusal
+	}
+	text := refusal.Error()
 	for _, h := range survivors {
 		switch {
-		case strings.Contains(refusal.Error(), h.spec.Store+" has no values or votes"):
+		case strings.Contains(text, h.spec.Store+" has no values or votes"):
 			return l.unite(ctx, r, filter(survivors, func(other *host) bool { return other != h }))
-		case makeRoom.MatchString(refusal.Error()) && h.lowOnSpace():
+		case makeRoom.MatchString(text) && strings.Contains(text, h.spec.Store+"/") && h.lowOnSpace():
 			h.cure()
 			return l.unite(ctx, r, survivors)
 		}
