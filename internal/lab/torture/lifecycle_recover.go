@@ -90,11 +90,7 @@ func (l *lifecycle) examine(ctx context.Context) (c condition) {
 		c.refusal[hosts[i]] = err
 	}
 	c.serving = l.survey(ctx)
-	for _, s := range c.serving {
-		if c.main.host == nil || !slices.Contains(l.round.hurt, s.host) {
-			c.main = s
-		}
-	}
+	c.main = l.round.wanted(c.serving)
 	for _, h := range hosts {
 		err := errors.Join(c.refusal[h], l.get(ctx, h.machine, "/readyz", nil))
 		if x, _ := memberAt(c.main.view, h.address); !x.Voter || c.main.view.Changing || !slices.Contains(c.cluster(), h) {
@@ -105,6 +101,22 @@ func (l *lifecycle) examine(ctx context.Context) (c condition) {
 		}
 	}
 	return c
+}
+
+// wanted returns the server whose list the operator keeps. A voter with its own store
+// comes before a newcomer, which may have joined a rival, and that before a host that is hurt.
+func (h *harm) wanted(all []serving) (main serving) {
+	for _, s := range all {
+		if main.host == nil || !slices.Contains(h.hurt, s.host) {
+			main = s
+		}
+	}
+	for _, s := range all {
+		if slices.Contains(h.unhurt(), s.host) {
+			main = s
+		}
+	}
+	return main
 }
 
 // cluster returns the hosts that serve the main list.

@@ -155,3 +155,15 @@ func TestAnOlderCopyCannotTakeAHealthyMajorityBack(t *testing.T) {
 		}
 	}
 }
+
+func TestTheOperatorKeepsTheListOfAVoterThatIsNotHurt(t *testing.T) {
+	l := threeVoters(t)
+	l.round.hurt = l.hosts[:1]
+	hurt, voter, newcomer := serving{host: l.hosts[0]}, serving{host: l.hosts[1]}, serving{host: new(host)}
+	if l.round.wanted([]serving{hurt, voter, newcomer}).host != voter.host {
+		t.Error("the voter's list is given up")
+	}
+	if l.round.wanted([]serving{hurt, newcomer}).host != newcomer.host {
+		t.Error("without such a voter, the newcomer's list is given up")
+	}
+}
