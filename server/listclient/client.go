@@ -28,7 +28,7 @@ type Client struct {
 	ids     [len(idHeaders)]atomic.Pointer[string] // each from the first response that had it; nil: none has
 
 	callTimeout time.Duration // of calls without a shorter deadline
-	readWait    atomic.Int64  // the latest one for the head of a response, as a time.Duration
+	readWait    atomic.Int64  // the longest wait of the latest attempt, as a time.Duration
 	writeWait   atomic.Int64  // the same for a POST
 
 	appends *appender

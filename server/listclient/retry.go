@@ -83,15 +83,15 @@ func (l *sender) silence(r *request) silence {
 	return silence{limit: l.c.timeout(), latestWait: time.Duration(l.c.latestWait(r).Load()), batchBytes: l.c.batchBytes()}.within(l.timeout)
 }
 
-// recordWait adapts the silence limit to how long the last request has waited for the head of its response.
+// recordWait adapts the silence limit to the longest wait of the last request, up to the head of its response.
 func (l *sender) recordWait(r *request, err *Error) {
-	waited := time.Since(l.watchdog.lastMoved())
+	waited := l.watchdog.longestWait()
 	if l.ctx.Err() == nil {
 		l.c.stretch.observe(waited, err == nil)
 	}
 	switch limit := l.watchdog.silence.limit; {
 	case r == statusRequest && err == nil: // a status is quick even if the cluster is slow
-	case err != nil && waited >= serverShare(limit): // the server has ended the wait in the client's place
+	case err != nil && waited >= serverShare(limit): // the server may have ended the wait in the client's place
 		l.c.latestWait(r).Store(int64(limit))
 	case err == nil || waited > l.watchdog.silence.latestWait: // a quick failure does not show that answers are quick
 		l.c.latestWait(r).Store(int64(waited))

@@ -51,7 +51,7 @@ func (c *Client) latestWait(r *request) *atomic.Int64 {
 // silence describes how long an attempt may make no progress.
 type silence struct {
 	limit      time.Duration
-	latestWait time.Duration // of the client for a response, when the attempt began
+	latestWait time.Duration // see Client.latestWait; as it was when the attempt began
 	batchBytes int           // 0: the limit is fixed, whatever the size of the request
 }
 
@@ -93,12 +93,14 @@ type watchdog struct {
 	traffic  traffic       // at the last poll of this wait
 	heard    time.Time     // of the last progress of any kind
 	moved    time.Time     // of the last progress of the request's body or a successful response's, or of the start
+	longest  time.Duration // that a body has stood still before it moved
 }
 
 func (w *watchdog) start(abort func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.move()
+	w.moved = time.Now()
+	w.heard = w.moved
 	w.waiting = true
 	w.timer = time.AfterFunc(min(w.silence.limit, pollEvery), func() {
 		if w.expired() {
@@ -135,6 +137,7 @@ func (w *watchdog) expired() bool {
 
 // move records the progress of a body. The caller holds mu.
 func (w *watchdog) move() {
+	w.longest = max(w.longest, time.Since(w.moved))
 	w.moved = time.Now()
 	w.heard = w.moved
 }
@@ -184,6 +187,14 @@ func (w *watchdog) lastMoved() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.moved
+}
+
+// longestWait returns the longest time for which no body has made progress. The last such time would
+// not do: a poll may see a late acknowledgement, or the response itself, just before the attempt ends.
+func (w *watchdog) longestWait() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return max(w.longest, time.Since(w.moved))
 }
 
 // unanswered reports whether the attempt never got as far as the body of a response.

@@ -13,7 +13,7 @@ const maxStretch = 8
 // exceeds them, waiting longer is the only way to get an answer.
 type stretch struct {
 	servers int           // 0: the timeouts were configured, and stay as they are
-	quick   time.Duration // a request that ends sooner has met no timeout
+	quick   time.Duration // a request that waits less has met no timeout
 
 	mu       sync.Mutex
 	failures int // slow ones, since the last quick success
@@ -29,7 +29,7 @@ func (s *stretch) factor() time.Duration {
 	return 1 << (s.failures / s.servers)
 }
 
-// observe records how long a request took, and whether it was answered with success.
+// observe records the longest wait of a request, and whether it was answered with success.
 func (s *stretch) observe(took time.Duration, succeeded bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

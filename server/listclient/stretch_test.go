@@ -29,3 +29,24 @@ func TestTheDefaultTimeoutsGrowForASlowClusterAndShrinkAgain(t *testing.T) {
 		}
 	})
 }
+
+// Progress may show only just before the response, as when the kernel reports a late acknowledgement.
+func TestLateProgressDoesNotMakeASlowServerLookQuick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, err := New(Config{Servers: []string{"n1"}, Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
+			if err := sleep(r.Context(), 700*time.Millisecond); err != nil {
+				return nil, err
+			}
+			_, err := io.Copy(io.Discard, r.Body)
+			return &http.Response{StatusCode: http.StatusOK, Body: http.NoBody}, err
+		})})
+		must(t, err)
+		defer c.Close()
+		large := appendRequest(make([]byte, 64<<10), 0) // so that reading its body is progress
+		for _, timeout := range []time.Duration{time.Minute, time.Second} {
+			if _, err := c.exchange(deadline(t, timeout), nil, large); err != nil {
+				t.Errorf("with a timeout of %v: %v", timeout, err)
+			}
+		}
+	})
+}
