@@ -3,6 +3,7 @@ package apply
 import (
 	"errors"
 	"runtime"
+	"runtime/debug"
 	"sync/atomic"
 	"testing"
 
@@ -40,6 +41,9 @@ func TestNobodyWaitsForAResultThatAnImageHasSwallowed(t *testing.T) {
 // Rule 8: of all commands that may wait for a machine, only a few keep their payloads in memory.
 func TestManyResultsThatWaitKeepNoPayloads(t *testing.T) {
 	const most = 12 << 20 // bytes; with all payloads it would be over 32 MiB
+	// The limit holds on a large machine too, whenever the collector runs.
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(32))
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	var next atomic.Uint64
 	r := results{next: &next}
 	before := heap()

@@ -44,7 +44,9 @@ const keptPayload = 2 << 10
 
 // PlacedAt returns a Proposal that has a position. It is for tests.
 func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
-	p := new(Proposals).get(payload)
+	// A pool takes 128 bytes for each processor once it is asked for a spare, so this one is not asked.
+	p := new(Proposals).newProposal()
+	p.load(payload)
 	p.call.Begin()
 	p.call.Placed = append(p.call.Placed, Placed{Index: index})
 	return p, p.pending(nil)
@@ -53,24 +55,28 @@ func PlacedAt(index uint64, payload []byte) (*Proposal, Pending) {
 // Begin creates a Proposal from a copy of payload. The call is for
 // [Frontend.Append]. ended is closed when the event loop has ended.
 func (pool *Proposals) Begin(payload []byte, ended <-chan struct{}) (*Call, Pending) {
-	p := pool.get(payload)
+	p, found := pool.spare.Get().(*Proposal)
+	if !found {
+		p = pool.newProposal()
+	}
+	p.load(payload)
 	return &p.call, p.pending(ended)
 }
 
-// get returns a Proposal with a copy of payload.
-func (pool *Proposals) get(payload []byte) *Proposal {
-	p, found := pool.spare.Get().(*Proposal)
-	if !found {
-		p = &Proposal{pool: pool}
-		p.call.Done = make(chan struct{}, 1)
-		p.call.proposal = p
-	}
+func (pool *Proposals) newProposal() *Proposal {
+	p := &Proposal{pool: pool}
+	p.call.Done = make(chan struct{}, 1)
+	p.call.proposal = p
+	return p
+}
+
+// load gives p a copy of payload.
+func (p *Proposal) load(payload []byte) {
 	p.payload[0] = append(p.payload[0][:0], payload...)
 	// The call's slices point into the Proposal, so they need no allocation.
 	p.call.payloads = p.payload[:]
 	p.call.Placed = p.place[:0]
 	p.call.Parts = false
-	return p
 }
 
 // Index returns the payload's position in the list. It is for the owner after Options.Placed.
