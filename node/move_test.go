@@ -253,8 +253,13 @@ func TestAStepOfTheMoveIsOneTransaction(t *testing.T) {
 func TestTheMoveReusesItsMemory(t *testing.T) {
 	l := newShortLog(t, 1<<30, true)
 	l.random = true
-	l.burst(12)
+	l.burst(17)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a sync.Pool has items for each processor
+	// The compressors allocate their memory at their first use, and a larger machine has more of them.
+	for range 4 {
+		_, err := l.process.loop.background.worker.moveStep(fullStep)
+		must(t, err)
+	}
 	var before, after runtime.MemStats
 	var moved uint64
 	runtime.ReadMemStats(&before)
@@ -264,7 +269,7 @@ func TestTheMoveReusesItsMemory(t *testing.T) {
 		moved += bytes
 	}
 	runtime.ReadMemStats(&after)
-	const most = 2.1
+	const most = 1.5
 	if allocated := after.TotalAlloc - before.TotalAlloc; moved < 8<<20 || float64(allocated) > most*float64(moved) {
 		t.Errorf("%d bytes allocated to move %d", allocated, moved)
 	}
