@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 
@@ -38,7 +39,7 @@ func (f *Folder) replacement() []string {
 			fmt.Sprintf("paxos acceptors remove %s --config FILE  (once the new acceptor votes)", f.identity.ID),
 		}
 	case role == protocol.RoleProposer, role == protocol.RoleLearner:
-		steps := []string{fmt.Sprintf("paxos repair rebuild %s --from DIR  (of a stopped acceptor)", f.dir)}
+		steps := []string{fmt.Sprintf("paxos repair rebuild %s --from DIR  (of a stopped acceptor)", terminal.ShellWords(f.dir))}
 		if role == protocol.RoleLearner {
 			steps = append(steps, "(it then prints the retained list again, also with --out)")
 		}
@@ -47,5 +48,5 @@ func (f *Folder) replacement() []string {
 		return []string{program}
 	}
 	// Until its first image, a program's store looks like a list server's.
-	return []string{fmt.Sprintf("paxos repair rebuild %s --cluster FILE --node HOST:PORT", f.dir), "(in a Go program: " + program + ")"}
+	return []string{fmt.Sprintf("paxos repair rebuild %s --cluster FILE --node HOST:PORT", terminal.ShellWords(f.dir)), "(in a Go program: " + program + ")"}
 }

@@ -8,6 +8,7 @@ import (
 
 	"paxos/inspect"
 	"paxos/internal/core/meeting"
+	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -138,7 +139,7 @@ func (r *Reissue) Plan(ctx context.Context, p *Plan) error {
 	switch r.Want.Role {
 	case protocol.RoleAcceptor:
 		p.then("add it, unless it is already a member:   paxos acceptors add %s --config FILE", r.Want.ID)
-		p.then("start it; it votes once it has caught up:   paxos acceptor --id %s --join --data-dir %s --config FILE", r.Want.ID, r.Folder.dir)
+		p.then("start it; it votes once it has caught up:   paxos acceptor --id %s --join --data-dir %s --config FILE", r.Want.ID, terminal.ShellWords(r.Folder.dir))
 		p.then("remove the old acceptor:   paxos acceptors remove OLD --config FILE")
 	case protocol.RoleServer:
 		p.then("if it is not a member yet, add it (AddMember; paxos member add); it must get the number %s", r.Want.ID)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -90,7 +91,8 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 func (f *Foundation) thenStart(p *Plan) {
 	program := "start the program"
 	if f.image.Index == 0 {
-		p.then("start it:\n      paxos server --cluster FILE --node %s --data-dir %s      # FILE contains only %s", f.Address, f.Folder.dir, f.Address)
+		p.then("start it:\n      paxos server --cluster FILE --node %s --data-dir %s      # FILE contains only %s",
+			terminal.ShellWords(f.Address), terminal.ShellWords(f.Folder.dir), f.Address)
 		p.then("add more servers, each with an empty folder:\n      paxos member add FILE HOST:PORT, then: paxos server --cluster FILE --node HOST:PORT --data-dir DIR --join")
 		program = "if the list is that of a program with package engine, start that instead of paxos server"
 	}

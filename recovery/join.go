@@ -14,6 +14,7 @@ import (
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -85,7 +86,8 @@ func (j *Join) Plan(ctx context.Context, p *Plan) (err error) {
 	if err := j.Folder.planInstall(p); err != nil {
 		return err
 	}
-	p.then("start the server; it gets missing entries from the others, and votes once it has caught up:\n      paxos server --cluster %s --node %s --data-dir %s", j.File, j.Address, j.Folder.dir)
+	p.then("start the server; it gets missing entries from the others, and votes once it has caught up:\n      paxos server --cluster %s --node %s --data-dir %s",
+		terminal.ShellWords(j.File), terminal.ShellWords(j.Address), terminal.ShellWords(j.Folder.dir))
 	p.do = j.do
 	return nil
 }

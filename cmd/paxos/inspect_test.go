@@ -350,15 +350,17 @@ func TestTheLogShowsValuesToPeopleAndCountsToPrograms(t *testing.T) {
 }
 
 func TestAParentFolderShowsTheDamageAndRemedyOfEachStore(t *testing.T) {
-	top := t.TempDir()
+	t.Chdir(t.TempDir())
+	const top = "my data" // a command to paste must quote it
 	remedies := map[protocol.Role]string{
 		protocol.RoleAcceptor: "paxos acceptors remove 2",
-		protocol.RoleLearner:  "learner --from DIR",
-		protocol.RoleServer:   "server --cluster FILE",
+		protocol.RoleLearner:  "rebuild 'my data/learner' --from DIR",
+		protocol.RoleServer:   "rebuild 'my data/server' --cluster FILE",
 	}
 	for role := range remedies {
 		makeStoreOf(t, filepath.Join(top, role.String()), role, list.Options{})
 	}
+	prints(t, []string{"inspect", top}, "paxos inspect verify 'my data'")
 	prints(t, []string{"inspect", "verify", top}, "no damage found")
 	damaged := 0
 	for role, remedy := range remedies {

@@ -15,6 +15,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/sys/terminal"
 )
 
 const oldPath = "/proposer/client-request"
@@ -137,7 +138,7 @@ func TestAServerWhoseLineHasMovedIsNotNew(t *testing.T) {
 	defer cancel()
 	var stderr bytes.Buffer
 	code := run(ctx, []string{"server", file, s.Address(1), "--init-all"}, strings.NewReader(""), io.Discard, &stderr)
-	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "--data-dir "+store) {
+	if code != cli.ExitRefused || !strings.Contains(stderr.String(), "--data-dir "+terminal.ShellWords(store)) {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 }

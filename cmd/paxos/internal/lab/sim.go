@@ -315,11 +315,7 @@ func repeatCommand(o sim.Options) string {
 	if bug == "" {
 		return o.Command()
 	}
-	program := os.Args[0]
-	if strings.ContainsAny(program, " \t'\"$&;()<>|*?\\") {
-		program = "'" + strings.ReplaceAll(program, "'", `'\''`) + "'"
-	}
-	return fmt.Sprintf("%s=%s %s sim %s", envPlanted, bug, program, strings.Join(o.Args(), " "))
+	return fmt.Sprintf("%s=%s %s sim %s", envPlanted, bug, terminal.ShellWords(os.Args[0]), strings.Join(o.Args(), " "))
 }
 
 // traceEnd is how many lines of a minimised run's trace are printed.

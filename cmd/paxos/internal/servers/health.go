@@ -18,6 +18,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/terminal"
 )
 
 // healthTimeout is the time limit for a request of health.
@@ -56,7 +57,7 @@ space or of peers does not fail it: 'paxos status' shows those.`,
 			}
 			if err := checkHealth(cmd.Context(), server.Address()); err != nil {
 				if info, missing := os.Stat(target); missing == nil && !info.IsDir() {
-					return fmt.Errorf("%w; for the servers in a cluster file, run paxos status %s", err, target)
+					return fmt.Errorf("%w; for the servers in a cluster file, run paxos status %s", err, terminal.ShellWords(target))
 				}
 				return err
 			}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -87,7 +88,7 @@ func memberCommand(use, short, example string, do change) *cobra.Command {
 			return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
 				m, err := do(ctx, c, a)
 				if failed, ok := errors.AsType[*listclient.Error](err); ok && failed.Code == "timeout" {
-					return fmt.Errorf("%w; a server may be down, behind or short of disk space: see paxos status %s", err, args[0])
+					return fmt.Errorf("%w; a server may be down, behind or short of disk space: see paxos status %s", err, terminal.ShellWords(args[0]))
 				}
 				if err != nil {
 					return err

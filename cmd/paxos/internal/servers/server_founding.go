@@ -20,6 +20,7 @@ import (
 	"paxos/internal/sys/httpx/response"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/terminal"
 	"paxos/storage"
 )
 
@@ -34,7 +35,8 @@ func (s *listServer) awaitFounding(ctx context.Context) error {
 	o := s.engineOptions()
 	if s.flags.dataDir == "" && !cli.HasStore(o.Dir) {
 		if own := storeAt(ctx, filepath.Dir(o.Dir), o.Self); own != "" {
-			return fmt.Errorf("%w in %s, but %s is a store of %s: its line in the cluster file has moved; start it with --data-dir %[3]s", storage.ErrNotFormatted, o.Dir, own, o.Self)
+			return fmt.Errorf("%w in %s, but %s is a store of %s: its line in the cluster file has moved; start it with --data-dir %s",
+				storage.ErrNotFormatted, o.Dir, own, o.Self, terminal.ShellWords(own))
 		}
 	}
 	founder, err := members.NewFounder(members.Options{Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer}, s.servers)

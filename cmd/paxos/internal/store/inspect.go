@@ -73,7 +73,7 @@ func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 		return f.diff(cmd, stores)
 	}
 	return f.withFolders(cmd, stores, func(l *inspection, folders []*inspect.Folder) error {
-		return l.overview(folders, strings.Join(args, " "))
+		return l.overview(folders, terminal.ShellWords(args...))
 	})
 }
 
