@@ -153,8 +153,9 @@ func TestARunUsesTheSettingsInPaxosConf(t *testing.T) {
 			p := newFakeWorkspace(t)
 			outer := p.outer("HARNESS_SETTINGS=ttl 3")
 			p.write("outer/paxos.conf", text)
-			out := p.run(p.script("outer/show.sh", `. "`+outer+`/steps.sh"; setup ../project 1; cat "$conf"`))
-			want := `setting: timeout 0.1 clients 239.0.0.1 \d{5} proposers 239.0.0.1 \d{5} acceptors 239.0.0.9 7000 learners 239.0.0.1 \d{5} ttl 3 key_file /\S+/outer/key timeout 0.1$`
+			p.write("outer/key", "the secret")
+			out := p.run(p.script("outer/show.sh", `. "`+outer+`/steps.sh"; setup ../project 1; cat "$conf" "${conf%/*}/paxos.key"`))
+			want := `setting: timeout 0.1 clients 239.0.0.1 \d{5} proposers 239.0.0.1 \d{5} acceptors 239.0.0.9 7000 learners 239.0.0.1 \d{5} ttl 3 key_file paxos.key timeout 0.1 the secret$`
 			if !regexp.MustCompile(want).MatchString(strings.Join(strings.Fields(out), " ")) {
 				t.Errorf("the run has this config file:\n%s", out)
 			}

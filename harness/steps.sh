@@ -85,7 +85,11 @@ make_config() {
     # Of two lines with one key, the later one counts.
     while read -r key value; do
         [[ -n $key ]] || continue
-        [[ $key == key_file && $value != /* ]] && value=$harness/$value # it is relative to paxos.conf
+        if [[ $key == key_file && $value != /* ]]; then
+            # It is relative to paxos.conf. The whole path could have a space, which a config file cannot hold.
+            ln -sf -- "$harness/$value" "$out/paxos.key"
+            value=paxos.key
+        fi
         [[ -n ${setting[$key]+set} ]] || keys+=("$key")
         setting[$key]=$value
     done < <(settings)
