@@ -25,7 +25,7 @@ var builtBinary = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	file := filepath.Join(buildDir, "paxos")
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", file, "../cmd/paxos").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-w", "-o", file, "../cmd/paxos").CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building the binary: %w\n%s", err, out)
 	}
 	return file, nil

@@ -65,7 +65,7 @@ var scenarios = []scenario{
 func TestEveryClientPassesEveryScenario(t *testing.T) {
 	needs.LongRun(t)
 	binary := filepath.Join(t.TempDir(), "paxos")
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-w", "-o", binary, "paxos/cmd/paxos").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	tools := kit{binary, followRecipe(t)}

@@ -22,7 +22,7 @@ func build(ctx context.Context, out string, programs []string) error {
 		dirs = append(dirs, filepath.Join(root, "bench", "peer", program))
 	}
 	for _, dir := range dirs {
-		command := exec.CommandContext(ctx, "go", "build", "-ldflags=-w", "-o", filepath.Join(out, filepath.Base(dir)))
+		command := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", filepath.Join(out, filepath.Base(dir)))
 		command.Dir = dir
 		if text, err := command.CombinedOutput(); err != nil {
 			return fmt.Errorf("build %s: %w\n%s", dir, err, text)

@@ -92,9 +92,9 @@ func write(dir string, p program) error {
 	if err := (Site{wasmFile: p.wasm, supportFile: p.support}).Export(part); err != nil {
 		return err
 	}
-	old, _ := filepath.Glob(filepath.Join(base, "play-*"))
-	for _, o := range old {
-		_ = os.RemoveAll(o)
+	old, _ := fs.Glob(os.DirFS(base), "play-*")
+	for _, name := range old {
+		_ = os.RemoveAll(filepath.Join(base, name))
 	}
 	if err := os.Rename(part, dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
@@ -178,11 +178,12 @@ func followBuild(output io.Reader, packages []string, report func(string)) (mess
 	return messages
 }
 
-// goCommand prepares the go command in a folder, for js/wasm.
+// goCommand prepares the go command in a folder, for js/wasm. It does not ask Git for the
+// version, because Git refuses a checkout that belongs to another user.
 func goCommand(ctx context.Context, dir string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off")
+	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm", "GOFLAGS=-buildvcs=false", "GOWORK=off")
 	return cmd
 }
 

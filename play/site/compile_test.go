@@ -3,10 +3,15 @@
 package site
 
 import (
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
+
+	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestTheSourceIsFoundAfterItHasMoved(t *testing.T) {
@@ -30,4 +35,20 @@ func TestABuildReportsItsProgressAndKeepsItsErrors(t *testing.T) {
 	if len(reports) != buildReports || reports[0] != "  package 6 of 60" || !slices.Equal(messages, []string{"no space left"}) {
 		t.Errorf("reports %q, messages %q", reports, messages)
 	}
+}
+
+func TestTheProgramIsBuiltInACheckoutThatGitRefuses(t *testing.T) {
+	needs.Linux(t, "a script plays Git")
+	dir := t.TempDir()
+	files := fstest.MapFS{
+		".git/HEAD": {},
+		"git":       {Data: []byte("#!/bin/sh\necho 'detected dubious ownership' >&2\nexit 128\n"), Mode: 0o755},
+		"go.mod":    {Data: []byte("module other\n")},
+		"main.go":   {Data: []byte("package main\n")},
+	}
+	ensure.NoError(t, os.CopyFS(dir, files))
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	t.Setenv("GOENV", "off") // the user's own settings could hide the fault
+	_, err := tool(t.Context(), dir, "list", "-f", "{{.Stale}}")
+	ensure.NoError(t, err)
 }

@@ -34,7 +34,7 @@ var inBackticks = regexp.MustCompile("`([^`]+)`")
 // modulesOf returns the other modules that a program on Linux contains if it imports a package.
 func modulesOf(t *testing.T, name string) []string {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", name)
+	cmd := exec.Command("go", "list", "-buildvcs=false", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", name)
 	cmd.Dir, cmd.Env = root(t), append(os.Environ(), "GOOS=linux")
 	out, err := cmd.Output()
 	if err != nil {

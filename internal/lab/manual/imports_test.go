@@ -71,7 +71,7 @@ func TestTheDeterministicPackagesExist(t *testing.T) {
 }
 
 func TestImportsPointDown(t *testing.T) {
-	cmd := exec.Command("go", "list", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...")
+	cmd := exec.Command("go", "list", "-buildvcs=false", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./...")
 	cmd.Dir, cmd.Env = root(t), append(os.Environ(), "GOOS=linux")
 	out, err := cmd.Output()
 	if err != nil {

@@ -159,7 +159,7 @@ func build(t *testing.T) string {
 	binary := filepath.Join(t.TempDir(), "paxos")
 	// The pages run without a network, and a module that requires this one
 	// reads more go.mod files than a build downloads. The graph has them all.
-	for _, args := range [][]string{{"build", "-o", binary, "./cmd/paxos"}, {"mod", "graph"}} {
+	for _, args := range [][]string{{"build", "-buildvcs=false", "-o", binary, "./cmd/paxos"}, {"mod", "graph"}} {
 		cmd := exec.Command("go", args...)
 		cmd.Dir = root(t)
 		if out, err := cmd.CombinedOutput(); err != nil {

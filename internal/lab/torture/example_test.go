@@ -33,7 +33,7 @@ func busyExample(t *testing.T) string {
 	file, err := json.Marshal(map[string]any{"Replace": map[string]string{source: changed}})
 	ok(t, err)
 	ok(t, os.WriteFile(overlay, file, 0o644))
-	args := append([]string{"build", "-ldflags=-w", "-overlay", overlay, "-o", program}, strings.Fields(os.Getenv("PAXOS_TORTURE_BUILD"))...)
+	args := append([]string{"build", "-buildvcs=false", "-ldflags=-w", "-overlay", overlay, "-o", program}, strings.Fields(os.Getenv("PAXOS_TORTURE_BUILD"))...)
 	if out, err := exec.Command("go", append(args, "../../../examples/kv")...).CombinedOutput(); err != nil {
 		t.Fatalf("build the example: %v\n%s", err, out)
 	}

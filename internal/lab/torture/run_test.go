@@ -47,7 +47,7 @@ var program = sync.OnceValues(func() (string, error) { return build("../../../cm
 // build builds a command and returns its path. PAXOS_TORTURE_BUILD has additional build flags, such as -race.
 func build(command string) (string, error) {
 	file := filepath.Join(buildDir, filepath.Base(command))
-	args := append([]string{"build", "-ldflags=-w", "-o", file}, strings.Fields(os.Getenv("PAXOS_TORTURE_BUILD"))...)
+	args := append([]string{"build", "-buildvcs=false", "-ldflags=-w", "-o", file}, strings.Fields(os.Getenv("PAXOS_TORTURE_BUILD"))...)
 	if out, err := exec.Command("go", append(args, command)...).CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the program: %w\n%s", err, out)
 	}
