@@ -13,12 +13,12 @@ import (
 )
 
 // childVariable makes the test program run the cluster that the
-// test kills. Its value is a directory and the peers' addresses.
+// test kills. Its arguments are a directory and the peers' addresses.
 const childVariable = "PAXOS_ENGINE_TEST_CHILD"
 
 func TestMain(m *testing.M) {
-	if what := strings.Fields(os.Getenv(childVariable)); len(what) > 0 {
-		fmt.Println(child(what[0], what[1:]))
+	if os.Getenv(childVariable) != "" {
+		fmt.Println(child(os.Args[1], os.Args[2:]))
 		os.Exit(1) // the parent must kill it first
 	}
 	os.Exit(m.Run())
@@ -69,11 +69,11 @@ func child(dir string, peers []string) error {
 
 func TestAKilledClusterHasWhatItAcknowledgedAndEachCommandOnce(t *testing.T) {
 	t.Parallel()
-	what := t.TempDir() + " " + strings.Join(realAddresses(t, 3), " ")
+	args := append([]string{t.TempDir()}, realAddresses(t, 3)...)
 	rng := rand.New(rand.NewPCG(1, 2))
 	least, most := uint64(0), uint64(0)
 	for round := range 5 {
-		have, acked := runChild(t, what, 50+rng.IntN(1000))
+		have, acked := runChild(t, args, 50+rng.IntN(1000))
 		if have < least || have > most {
 			t.Fatalf("round %d: %d commands applied, want %d (acknowledged) to %d (proposed)", round, have, least, most)
 		}
@@ -83,10 +83,10 @@ func TestAKilledClusterHasWhatItAcknowledgedAndEachCommandOnce(t *testing.T) {
 
 // runChild kills a child after enough acknowledged commands. It returns
 // how many commands the child began with, and how many it acknowledged.
-func runChild(t *testing.T, what string, enough int) (have, acked uint64) {
+func runChild(t *testing.T, args []string, enough int) (have, acked uint64) {
 	t.Helper()
-	cmd := exec.CommandContext(patient(t), os.Args[0])
-	cmd.Env = append(os.Environ(), childVariable+"="+what)
+	cmd := exec.CommandContext(patient(t), os.Args[0], args...)
+	cmd.Env = append(os.Environ(), childVariable+"=1")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	must(t, err)

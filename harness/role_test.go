@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"paxos/internal/sys/terminal"
 )
 
 func TestARoleThatWasKilledWhileItMadeItsStoreMakesItAgain(t *testing.T) {
@@ -63,7 +65,7 @@ func TestALivingRunIsLeftAloneByAnother(t *testing.T) {
 	finish := p.background("long.sh", `./acceptor.sh 1 "$CONF" & read -r _; kill $!; wait`)
 	folder := filepath.Dir(p.waitStarts(1)[0].flag("--data-dir"))
 	other := p.write("other.conf", classicConfig)
-	p.run(p.script("short.sh", strings.ReplaceAll(oneAcceptor, `"$CONF"`, other)))
+	p.run(p.script("short.sh", strings.ReplaceAll(oneAcceptor, `"$CONF"`, terminal.ShellWords(other))))
 	if _, err := os.Stat(folder); err != nil {
 		t.Errorf("the folder of the active run was removed: %v", err)
 	}

@@ -58,13 +58,13 @@ func order(caller int, number uint32) []byte {
 	return command
 }
 
-// childVariable makes the test program run the cluster that the test kills. Its value is a
+// childVariable makes the test program run the cluster that the test kills. Its arguments are a
 // directory, the bytes between images and between checkpoints, and the peers' addresses.
 const childVariable = "PAXOS_RECOVERY_TEST_CHILD"
 
 func TestMain(m *testing.M) {
-	if what := strings.Fields(os.Getenv(childVariable)); len(what) > 0 {
-		fmt.Println(child(what[0], what[1], what[2], what[3:]))
+	if os.Getenv(childVariable) != "" {
+		fmt.Println(child(os.Args[1], os.Args[2], os.Args[3], os.Args[4:]))
 		os.Exit(1) // the parent must kill it first
 	}
 	os.Exit(m.Run())
@@ -115,8 +115,8 @@ func killedCluster(t *testing.T, snapshot, checkpoint, enough int) (dirs [2]stri
 	peers, err := servers.FreeAddresses(3)
 	must(t, err)
 	dir := t.TempDir()
-	cmd := exec.CommandContext(patient(t), os.Args[0])
-	cmd.Env = append(os.Environ(), fmt.Sprintf("%s=%s %d %d %s", childVariable, dir, snapshot, checkpoint, strings.Join(peers, " ")))
+	cmd := exec.CommandContext(patient(t), os.Args[0], append([]string{dir, fmt.Sprint(snapshot), fmt.Sprint(checkpoint)}, peers...)...)
+	cmd.Env = append(os.Environ(), childVariable+"=1")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	must(t, err)

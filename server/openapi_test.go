@@ -20,6 +20,9 @@ import (
 	"paxos/node"
 )
 
+// openAPIURL names the document for the compiler, which would resolve a relative name against the working directory.
+const openAPIURL = "file:///openapi.json"
+
 // openAPI is docs/openapi.yaml. testServer.call checks every response against it.
 var openAPI = sync.OnceValue(func() *apiDocument {
 	d := &apiDocument{compiler: jsonschema.NewCompiler()}
@@ -27,7 +30,7 @@ var openAPI = sync.OnceValue(func() *apiDocument {
 	if err == nil {
 		err = yaml.Unmarshal(text, &d.root)
 	}
-	if err = errors.Join(err, d.compiler.AddResource("openapi.json", d.root)); err != nil {
+	if err = errors.Join(err, d.compiler.AddResource(openAPIURL, d.root)); err != nil {
 		panic(err)
 	}
 	return d
@@ -79,7 +82,7 @@ func (d *apiDocument) check(method, path string, status int, body string) error 
 // validate returns how a JSON text violates the schema at a pointer, or nil.
 func (d *apiDocument) validate(pointer, body string) error {
 	d.mu.Lock()
-	schema, err := d.compiler.Compile("openapi.json#" + pointer)
+	schema, err := d.compiler.Compile(openAPIURL + "#" + pointer)
 	d.mu.Unlock()
 	if err != nil {
 		return err

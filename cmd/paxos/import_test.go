@@ -30,7 +30,7 @@ func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
 	} {
 		writeFile(t, c.name, c.text)
 		before := strings.Count(s.paxos("list", cluster), "\n")
-		given(t, c.text, append([]string{"import"}, strings.Fields(strings.Replace(c.args, "CLUSTER", cluster, 1))...)...)
+		given(t, c.text, arguments("import "+c.args, "CLUSTER", cluster)...)
 		got := strings.Split(s.paxos("list", cluster), "\n")[before:]
 		if strings.Join(got, "\n") != c.want+"\n" {
 			t.Errorf("%s: the list got %q, want %q", c.name, got, c.want)

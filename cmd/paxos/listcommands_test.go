@@ -28,8 +28,7 @@ func TestValuesAreAppendedAndListed(t *testing.T) {
 		{"list FILE --from 7", ""},
 		{"list FILE --from 1 --follow --limit 1", "-5\n"},
 	} {
-		args := strings.Fields(strings.Replace(c.args, "FILE", s.File(), 1))
-		s.says(c.want, args...)
+		s.says(c.want, arguments(c.args, "FILE", s.File())...)
 	}
 	code, stdout, stderr := call(t, "", "list", s.File(), "--local", "--server", "2", "--limit", "1")
 	if code != cli.ExitOK || stdout != "7\n" || !strings.Contains(stderr, " old") {
@@ -88,7 +87,7 @@ func (s serving) tells(flag string, right func(text string) bool) {
 	s.t.Helper()
 	last := ""
 	err := s.Wait(s.ctx, "the status", func() bool {
-		_, stdout, stderr := call(s.t, "", strings.Fields("status "+s.File()+" "+flag)...)
+		_, stdout, stderr := call(s.t, "", arguments("status FILE "+flag, "FILE", s.File())...)
 		last = stdout + stderr
 		return stdout != "" && right(stdout)
 	})

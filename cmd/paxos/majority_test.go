@@ -39,7 +39,7 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 		"leader transfer FILE", "member list FILE", "member remove FILE 3",
 	} {
 		inSimulatedTime(t, func(t *testing.T) {
-			failsWith(t, cli.ExitFailed, strings.Fields(strings.Replace(args, "FILE", file, 1)+" --timeout 3"), want)
+			failsWith(t, cli.ExitFailed, arguments(args+" --timeout 3", "FILE", file), want)
 		})
 	}
 }

@@ -27,6 +27,15 @@ func given(t *testing.T, stdin string, args ...string) string {
 	return stdout
 }
 
+// arguments splits a line into words. Then it replaces a placeholder with a path, which may contain spaces.
+func arguments(line, placeholder, path string) []string {
+	words := strings.Fields(line)
+	for i := range words {
+		words[i] = strings.Replace(words[i], placeholder, path, 1)
+	}
+	return words
+}
+
 // prints runs a command that must succeed, with these texts in its output.
 func prints(t *testing.T, args []string, texts ...string) {
 	t.Helper()

@@ -15,6 +15,8 @@ import (
 func residentOf(t *testing.T, path string) (sum int) {
 	t.Helper()
 	needs.Linux(t, "/proc has the resident memory of a map")
+	path, err := filepath.EvalSymlinks(path) // as the kernel names it
+	must(t, err)
 	f, err := os.Open("/proc/self/smaps")
 	must(t, err)
 	defer f.Close()

@@ -2,8 +2,8 @@ package manual
 
 import (
 	"bytes"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -21,7 +21,7 @@ func TestEveryWarningIsInTheManual(t *testing.T) {
 	manual := read(t, "docs/reference/troubleshooting.md")
 	found := 0
 	for _, room := range []string{"cmd/paxos", "engine", "node", "server", "transport"} {
-		for _, line := range warnings(t, filepath.Join(root(t), filepath.FromSlash(room))) {
+		for _, line := range warnings(t, room) {
 			found++
 			if !strings.Contains(manual, "`"+line) {
 				t.Errorf("docs/reference/troubleshooting.md does not explain a line of %s: %s", room, line)
@@ -37,11 +37,12 @@ func TestEveryWarningIsInTheManual(t *testing.T) {
 // a directory logs, up to the first punctuation mark or number.
 func warnings(t *testing.T, dir string) (lines []string) {
 	t.Helper()
-	err := filepath.WalkDir(dir, func(path string, _ os.DirEntry, err error) error {
+	source := os.DirFS(root(t))
+	err := fs.WalkDir(source, dir, func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.Contains(path, "maelstrom") {
 			return err
 		}
-		text, err := os.ReadFile(path)
+		text, err := fs.ReadFile(source, path)
 		if err != nil {
 			return err
 		}

@@ -93,11 +93,12 @@ var testName = regexp.MustCompile(`\b((?:Test|Fuzz)[A-Z]\w+)(\.\.\.)?`)
 func testCode(t *testing.T) string {
 	t.Helper()
 	var code strings.Builder
-	err := filepath.WalkDir(root(t), func(path string, _ os.DirEntry, err error) error {
+	source := os.DirFS(root(t))
+	err := fs.WalkDir(source, ".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, "_test.go") {
 			return err
 		}
-		text, err := os.ReadFile(path)
+		text, err := fs.ReadFile(source, path)
 		code.Write(text)
 		return err
 	})
@@ -124,9 +125,9 @@ var fileName = regexp.MustCompile("`([a-z][a-z0-9_]*(?:/[a-z0-9_]+)+\\.(?:go|sh|
 
 // docs/internals/architecture.md must link to each directory with Go code.
 func TestTheMapHasEveryRoom(t *testing.T) {
-	files, err := filepath.Glob(filepath.Join(root(t), "*", "*.go"))
-	if err != nil {
-		t.Fatal(err)
+	files, err := fs.Glob(os.DirFS(root(t)), "*/*.go")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d files: %v", len(files), err)
 	}
 	linked := make(map[string]bool)
 	for _, p := range pages(t) {

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"paxos/internal/sys/terminal"
 )
 
 const forever = "while :; do sleep 0.1; done"
@@ -104,7 +106,7 @@ func TestWhoeverAFullDiskEndedIsStartedAgainWhenThereIsRoom(t *testing.T) {
 
 func TestWhoeverLivedOnAFullDiskMayStillEndOfItWhenItIsFree(t *testing.T) {
 	gate := t.TempDir() + "/gate"
-	f := newPlayed(t, 1, "until test -e "+gate+"; do sleep 0.01; done; exit 4")
+	f := newPlayed(t, 1, "until test -e "+terminal.ShellWords(gate)+"; do sleep 0.01; done; exit 4")
 	k := newSupervisor(f)
 	ok(t, k.restartEnded())
 	k.setFull(0, true)

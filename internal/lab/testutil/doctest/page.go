@@ -2,8 +2,8 @@ package doctest
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 )
@@ -45,25 +45,22 @@ func (b *Block) Commands() string {
 // Pages reads the README, the changelog, CONTRIBUTING, and all pages in
 // docs and the examples, below the root of the source.
 func Pages(root string) ([]*Page, error) {
+	source := os.DirFS(root)
 	var files []string
 	for _, pattern := range []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "sim/planted/*.md", "examples/*/*.md"} {
-		found, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(pattern)))
+		found, err := fs.Glob(source, pattern)
 		if err != nil {
 			return nil, fmt.Errorf("find the pages: %w", err)
 		}
 		files = append(files, found...)
 	}
 	pages := make([]*Page, 0, len(files))
-	for _, f := range files {
-		name, err := filepath.Rel(root, f)
-		if err != nil {
-			return nil, fmt.Errorf("find the pages: %w", err)
-		}
-		text, err := os.ReadFile(f)
+	for _, name := range files {
+		text, err := fs.ReadFile(source, name)
 		if err != nil {
 			return nil, fmt.Errorf("read a page: %w", err)
 		}
-		p, err := Parse(filepath.ToSlash(name), string(text))
+		p, err := Parse(name, string(text))
 		if err != nil {
 			return nil, err
 		}

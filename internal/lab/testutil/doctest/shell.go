@@ -116,21 +116,17 @@ func (s *Shell) copyFiles(root, binary string) error {
 var leftOut = map[string]bool{".git": true, "bin": true, "paxos-torture": true, "harness/out": true}
 
 func copySource(root, to string) error {
-	return filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		name, err := filepath.Rel(root, path)
+	return fs.WalkDir(os.DirFS(root), ".", func(name string, e fs.DirEntry, err error) error { // root may be a link
 		if err != nil {
 			return err
 		}
 		switch {
-		case leftOut[filepath.ToSlash(name)] && e.IsDir():
+		case leftOut[name] && e.IsDir():
 			return filepath.SkipDir
 		case e.IsDir():
 			return os.MkdirAll(filepath.Join(to, name), 0o755)
 		case e.Type().IsRegular() && !leftOut[name]: // .git is a file in a worktree
-			return copyFile(path, filepath.Join(to, name))
+			return copyFile(filepath.Join(root, name), filepath.Join(to, name))
 		}
 		return nil
 	})
@@ -158,7 +154,7 @@ func environment(root, dir string) []string {
 		"LC_ALL=C", "TZ=UTC", "TERM=dumb", "USER=root", "no_proxy=*", "GOTOOLCHAIN=local", "GOPROXY=off",
 		"GOSUMDB=off", // modules come from the cache, where they are verified; a new module would ask the network again
 	}
-	names := []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOFLAGS"}
+	names := []string{"GOCACHE", "GOMODCACHE", "GOPATH", "GOFLAGS", "CGO_ENABLED"}
 	out, err := exec.Command("go", append([]string{"env"}, names...)...).Output()
 	if values := strings.Split(string(out), "\n"); err == nil && len(values) >= len(names) {
 		for i, name := range names {
