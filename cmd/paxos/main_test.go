@@ -17,6 +17,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
+	"paxos/internal/lab/local/process"
 )
 
 // envBinary is an environment variable that makes this test binary run the
@@ -32,9 +33,7 @@ func TestMain(m *testing.M) {
 	}
 	os.Setenv(envBinary, "1")
 	os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")) // else a child takes a second to exit with -race
-	for _, env := range []string{cli.EnvInterface, cli.EnvCluster, cli.EnvLogLevel, cli.EnvKeyFile} {
-		os.Unsetenv(env)
-	}
+	process.DropSettings()
 	os.Exit(m.Run())
 }
 

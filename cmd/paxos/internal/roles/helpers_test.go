@@ -6,8 +6,14 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/testutil/ensure"
 )
+
+func TestMain(m *testing.M) {
+	process.DropSettings() // the shell may have some for a cluster of its own
+	m.Run()
+}
 
 const (
 	testKey      = "a key for tests, of all processes but one"

@@ -5,9 +5,15 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/ensure"
 )
+
+func TestMain(m *testing.M) {
+	process.DropSettings() // the shell may have some for a cluster of its own
+	m.Run()
+}
 
 func freeAddress(t *testing.T) string { return freeAddresses(t, 1)[0] }
 
