@@ -248,7 +248,7 @@ func TestEveryShortInterleaving(t *testing.T) {
 				path = append(path, slices.IndexFunc(steps, func(s namedStep) bool { return s.name == step }))
 			}
 			walk := walk{t: t, depth: len(path) + 5}
-			if !size.Full() {
+			if size.Small() {
 				walk.depth--
 			}
 			walk.from(path)

@@ -165,7 +165,7 @@ func (r *faultRun) faults(n, other *testNode, d time.Duration) map[string]func()
 // A seed repeats the faults, but not the order in which goroutines run.
 func TestRandomFaultsLoseNoAcknowledgedCommand(t *testing.T) {
 	t.Parallel()
-	for seed := range size.Pick[uint64](3, 20) {
+	for seed := range size.Among[uint64](3, 6, 20) {
 		t.Run(fmt.Sprint("seed ", seed), simulated(func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			r := &faultRun{t: t, nodes: often(newNodes(t, 3)), hosts: map[*testNode]*ailment.Host{}}

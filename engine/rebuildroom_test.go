@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/lab/testutil/size"
 )
 
 // A copy takes more space than its source, and a part of it is still in memory when the node has caught up.
@@ -14,7 +15,7 @@ func TestATightVolumeNeverStopsTheCluster(t *testing.T) {
 	t.Parallel()
 	const reserve = 16 << 20
 	for _, joins := range []bool{false, true} {
-		for room := int64(6 << 20); room <= 22<<20; room += 4 << 20 {
+		for room := int64(6 << 20); room <= 22<<20; room += size.Pick[int64](8<<20, 4<<20) {
 			t.Run(fmt.Sprint(joins, room>>20), simulated(func(t *testing.T) {
 				nodes := startRebuilding(t, newNodes(t, 3), 1)
 				for i := range 500 {

@@ -13,7 +13,7 @@ import (
 
 // A supervisor that does not wait for Done starts the engine again and again, with a slow machine, or with the wrong database.
 func TestRandomRestartsInOneProcessApplyEachCommandOnce(t *testing.T) {
-	for seed := range size.Pick[uint64](6, 60) {
+	for seed := range size.Among[uint64](6, 20, 60) {
 		t.Run(fmt.Sprint(seed), simulated(func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))
 			n := newNodes(t, 1)[0]

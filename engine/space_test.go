@@ -14,6 +14,7 @@ import (
 
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/size"
 	"paxos/node"
 	"paxos/recovery"
 )
@@ -118,10 +119,18 @@ func TestAMemberBelowItsReserveStoresNothingAndReturns(t *testing.T) {
 
 func TestATrimGetsTheClusterOut(t *testing.T) {
 	t.Parallel()
-	for name, sizes := range map[string][]int64{"together": {48, 48, 48}, "in turn": {72, 60, 44}, "leader first": {44, 60, 72}} {
-		for dead := range 4 { // 0: none
-			t.Run(fmt.Sprint(name, " without ", dead), simulated(func(t *testing.T) {
-				nodes := startLists(t, sizes...)
+	for _, c := range []struct {
+		name   string
+		sizes  []int64
+		sample []int // of the dead members
+	}{
+		{"together", []int64{48, 48, 48}, []int{0, 2}},
+		{"in turn", []int64{72, 60, 44}, []int{1}},
+		{"leader first", []int64{44, 60, 72}, []int{3}},
+	} {
+		for _, dead := range size.Pick(c.sample, []int{0, 1, 2, 3}) { // 0: none
+			t.Run(fmt.Sprint(c.name, " without ", dead), simulated(func(t *testing.T) {
+				nodes := startLists(t, c.sizes...)
 				fillUntil(nodes[1], func() bool { return nodes[1].Status().Full })
 				if dead > 0 {
 					nodes[dead-1].stop()

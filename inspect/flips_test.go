@@ -113,18 +113,14 @@ func inSome(off int64, pieces []extent) bool {
 // A changed byte in a used part of a file must be found if something later
 // follows it. The finding must name the file, and an offset in the same frame,
 // element or page. Which parts are used follows only from the structure of the
-// files. With PAXOS_INSPECT_FULL, every byte is changed, otherwise a sample,
-// which is a fifth as large at the small size.
+// files. At full size, every such byte is changed, and otherwise a sample.
 func TestEveryFlippedByteIsFoundAndNamed(t *testing.T) {
 	dir := t.TempDir()
 	smallStore(t, dir)
 	if found, _ := findings(t, dir); len(found) > 0 {
 		t.Fatalf("an intact store: %v", found)
 	}
-	step := int64(61 * size.Stride(5))
-	if os.Getenv("PAXOS_INSPECT_FULL") != "" {
-		step = 1
-	}
+	step := size.Among[int64](305, 61, 1)
 	for path, pieces := range extents(t, dir) {
 		t.Run(filepath.Base(path), func(t *testing.T) { flipFile(t, dir, path, pieces, step) })
 	}

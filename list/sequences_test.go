@@ -102,7 +102,7 @@ func TestEverySequenceOfUses(t *testing.T) {
 // walk applies every possible item in each state that can be reached in fewer than
 // depth steps. At the small size, the sequences are one item shorter.
 func walk(t *testing.T, depth int, commands func(pair) []any) {
-	if !size.Full() {
+	if size.Small() {
 		depth--
 	}
 	seen := map[string]bool{}

@@ -49,7 +49,7 @@ func mustHappen(t *testing.T, shape string, events [][]string, seeds ...uint64) 
 		seeds = seeds[1:]
 	}
 	t.Logf("seeds with further events: %d", needed) // these should come first
-	if len(missing) == len(events) || len(missing) > 0 && size.Full() {
+	if len(missing) == len(events) || len(missing) > 0 && !size.Small() {
 		t.Errorf("never happened: %q", missing)
 	}
 }

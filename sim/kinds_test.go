@@ -12,7 +12,7 @@ func TestMembersOfAllKindsTakePart(t *testing.T) {
 	for seed := range uint64(20) {
 		r := sound(t, Options{Seed: seed, Shape: ShapeKinds})
 		missing = slices.DeleteFunc(missing, func(what string) bool { return r.Counts[what] > 0 })
-		if !size.Full() && len(missing) == 0 {
+		if size.Small() && len(missing) == 0 {
 			return
 		}
 	}

@@ -71,7 +71,8 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 				steps = DefaultSteps // a hand-over takes seconds
 			}
 			// The rarest effects take many seeds. A sample needs the first two counts: the fault itself, and an effect.
-			missing = missing[:size.Pick(min(2, len(missing)), len(missing))]
+			sample := min(2, len(missing))
+			missing = missing[:size.Among(sample, sample, len(missing))]
 			for seed := uint64(0); seed < 100 && len(missing) > 0; seed++ {
 				for _, shape := range shapes {
 					r := sound(t, Options{Seed: seed, Shape: shape, Steps: steps, Faults: []string{kind}})

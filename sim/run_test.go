@@ -27,11 +27,15 @@ func sound(t *testing.T, o Options) *Result {
 }
 
 func TestTheSameSeedIsTheSameRun(t *testing.T) {
-	for seed := uint64(1); seed <= uint64(3/size.Stride(3)); seed++ {
+	for seed := uint64(1); seed <= size.Among[uint64](1, 1, 3); seed++ {
 		for _, shape := range append(Shapes(), "") {
 			o := Options{Seed: seed, Shape: shape, Steps: size.Pick(1000, 4000)}
 			first := Run(o)
-			for name, again := range map[string]*Result{"again": Run(o), "on one processor": onOneProcessor(o), "with another collector": collecting(o)} {
+			repeats := map[string]*Result{"again": Run(o), "on one processor": onOneProcessor(o)}
+			if shape == "" || size.Full() { // it takes longer than the other three runs together
+				repeats["with another collector"] = collecting(o)
+			}
+			for name, again := range repeats {
 				if first.Hash != again.Hash || first.Events != again.Events || fmt.Sprint(first.Counts) != fmt.Sprint(again.Counts) {
 					t.Errorf("seed %d %s, %s: hash %x after %d events, then %x after %d",
 						seed, shape, name, first.Hash, first.Events, again.Hash, again.Events)

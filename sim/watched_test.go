@@ -73,7 +73,7 @@ func electionsWithPauses(t *testing.T, shape string, pause, end time.Duration) i
 
 func TestAnHourOfLoadWithPausesOf200MillisecondsCostsNoElection(t *testing.T) {
 	t.Parallel()
-	end := size.Pick(3*time.Minute, time.Hour)
+	end := size.Among(3*time.Minute, 10*time.Minute, time.Hour)
 	for _, shape := range []string{ShapeServers, ShapeRoles} {
 		t.Run(shape, func(t *testing.T) {
 			t.Parallel()

@@ -235,10 +235,7 @@ func (g *target) flipAll(step int) {
 // the frame. Only if the recorded end is lost too does one in the last batch make that batch
 // appear torn, as one in the marker of a clean close always does. Elsewhere, it has no effect.
 func TestEveryFlippedBitThatSomethingLaterFollowsIsFoundAndNamed(t *testing.T) {
-	step := 61 * size.Stride(3)
-	if full() {
-		step = 1
-	}
+	step := size.Among(183, 61, 1)
 	begin := time.Now()
 	var sum [fates]int
 	for _, s := range shapes() {

@@ -2,17 +2,12 @@ package wal
 
 import (
 	"bytes"
-	"os"
 	"testing"
 	"time"
 
 	"paxos/internal/lab/testutil/size"
 	"paxos/vfs"
 )
-
-// full reports whether all cases are tested, because PAXOS_WAL_FULL
-// is set. Otherwise, a sample is tested that is small enough for CI.
-func full() bool { return os.Getenv("PAXOS_WAL_FULL") != "" }
 
 // attack simulates power failures at each operation of a long run. Each
 // failure happens to a copy of the disk, so the run itself continues.
@@ -114,7 +109,7 @@ func (a *attack) recover(b books, disk vfs.FS) (*Log, Report, int) {
 // At the small size, the long run has 100 batches.
 func TestEveryCrashPointOfALongRunLosesNothingAcknowledged(t *testing.T) {
 	parts := []struct{ seed, batches, crashes, nested int }{{1, 50, 4, 1}, {2, 1000 / size.Stride(10), 1, 0}}
-	if full() {
+	if size.Full() {
 		parts = parts[:0]
 		for seed := range 5 {
 			parts = append(parts, struct{ seed, batches, crashes, nested int }{seed, 1000, 16, 2})
@@ -194,7 +189,7 @@ func (a *tearing) torn(base *vfs.Mem, op operation, reached func(at int64) bool)
 // A batch is restored exactly if all of its bytes are on disk.
 func TestABatchTornInAnyWayIsNotThere(t *testing.T) {
 	a := &tearing{longRun: newLongRun(t, 1), every: 40 * size.Stride(5), step: 7}
-	if full() {
+	if size.Full() {
 		a.every, a.step = 1, 1
 	}
 	a.watch = a.write

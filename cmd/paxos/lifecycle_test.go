@@ -38,7 +38,7 @@ func TestLifecycle(t *testing.T) {
 	os.Unsetenv(envBinary)          // servers would warn of it
 	count := *sequences
 	if count == 0 {
-		count = size.Pick[uint64](8, 40)
+		count = size.Among[uint64](8, 12, 40)
 	}
 	for seed := *firstSequence; seed < *firstSequence+count; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 // If the file is only renamed, no end of a run may lose or repeat a value.
 func TestRandomRenamesAndCrashesKeepEachValueOnce(t *testing.T) {
-	for seed := range size.Pick[uint64](40, 400) {
+	for seed := range size.Among[uint64](40, 100, 400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			r := newRotating(t)

@@ -16,7 +16,7 @@ import (
 
 // The token changes while a server waits for its founding, serves, or waits for a rebuild.
 func TestARevokedTokenIsRefusedInEveryPhaseOfAServer(t *testing.T) {
-	for seed := range size.Pick[uint64](3, 20) {
+	for seed := range size.Among[uint64](3, 6, 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			simulate(t, func(t *testing.T) {
 				r := rand.New(rand.NewPCG(seed, 0))

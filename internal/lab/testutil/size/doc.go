@@ -1,5 +1,11 @@
-// Package size lets a long sweep take a sample of its seeds or cases by default, and all of them
-// with TEST_SIZE=full, as in CI and `make soak`. No test is skipped at the small size.
+// Package size selects how many of its seeds or cases a sweep takes. TEST_SIZE names one of three sizes:
+//
+//   - small, the default: a sample. No test is skipped.
+//   - medium, as in CI: all cases of a short sweep, and a sample of a long one.
+//   - full, as in `make soak`: all cases.
 //
 // Use it only for cases that are alike. Cases that each make a claim of their own belong in every run.
+//
+// Call it from a test, not while the package is initialised: only then does go test take the
+// variable into account when it reuses a result.
 package size
