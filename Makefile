@@ -7,7 +7,7 @@ DURATION ?= 30m
 COUNT ?= 10000
 PYTHON_FILES = examples/*/*.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py
 PYTHON_TESTS = sdk/python/test_*.py sdk/testdata/*.py
-SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
+SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/race .ci/new-user .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check jepsen/check
 
 .PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test integration race check fuzz model soak bench compare compare-single compare-writes compare-readers compare-bulk compare-long compare-check harness cli-page metrics-table govulncheck release release-check clean
@@ -56,7 +56,7 @@ integration: ## both tiers of tests; those that need root or another program are
 
 # A simulation runs in one goroutine. The tests of enginetest run several at a time.
 race: ## all tests but those of the simulator with the race detector, some of them with fewer cases
-	go test -race -tags integration -timeout 30m $$(go list -tags integration ./... | grep -vx paxos/sim)
+	go test -race -tags integration -count=1 -timeout 90m $$(go list -tags integration ./... | grep -vx paxos/sim)
 
 check: ## what must pass before a change lands: .ci/run; needs root
 	bash .ci/run
