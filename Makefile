@@ -48,7 +48,7 @@ api-check: ## fail where the Go API breaks programs written against the release
 portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable
 
-test: ## the first tier of tests, which needs only Go; long sweeps take a sample of their cases (TEST_SIZE=full: all)
+test: ## the first tier of tests, which needs only Go; sweeps take a sample of their cases (TEST_SIZE=medium: as in CI; full: all)
 	go test ./...
 
 integration: ## both tiers of tests; those that need root or another program are skipped without it
