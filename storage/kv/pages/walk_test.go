@@ -256,7 +256,7 @@ func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	whole, _ := content(data)
 	structure, values := meant(t, f, m)
 	found, slack := 0, 0
-	for off := 0; off < len(data); off += 3 * size.Stride(7) {
+	for off := 0; off < len(data); off += size.Among(21, 3, 1) {
 		data[off] ^= 1 << (off / 3 % 8)
 		lines, problems := content(data)
 		switch {
