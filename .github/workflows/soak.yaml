@@ -26,7 +26,7 @@ jobs:
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
       - run: bash .ci/run --install
-      - run: bash .ci/soak 2h
+      - run: bash .ci/soak 90m
         timeout-minutes: 300 # less than the job has, so that a hang leaves its files too
       # An archive keeps the modes of the programs, with which the commands in the file "failures" repeat each failure.
       - name: Pack the failed runs

@@ -15,6 +15,7 @@ import (
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/sys/terminal"
 )
 
 func TestAHangupEndsNoRole(t *testing.T) {
@@ -35,19 +36,20 @@ func TestAServerOutlivesItsTerminal(t *testing.T) {
 	writeFile(t, filepath.Join(dir, "servers"), address)
 	// When the shell ends, so does the terminal, which sends SIGHUP
 	// to the server, the leader of the foreground process group.
-	line := fmt.Sprintf("cd %s; echo $$ > pid; exec %s server --cluster servers --node %s --init", dir, os.Args[0], address)
-	terminal := commandTo(t, dir, os.DevNull, "script", "-qec", line, "/dev/null")
+	line := fmt.Sprintf("cd %s; echo $$ > pid; exec %s server --cluster servers --node %s --init",
+		terminal.ShellWords(dir), terminal.ShellWords(os.Args[0]), address)
+	script := commandTo(t, dir, os.DevNull, "script", "-qec", line, "/dev/null")
 	answers := func() bool {
 		code, _, _ := call(t, "", "append", filepath.Join(dir, "servers"), "1", "--quiet")
 		return code == cli.ExitOK
 	}
-	terminal.until("the server to start", answers)
+	script.until("the server to start", answers)
 	var pid int
 	_, err := fmt.Sscan(readFile(t, filepath.Join(dir, "pid")), &pid)
 	ok(t, err)
 	t.Cleanup(func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
-	ok(t, terminal.cmd.Process.Kill())
-	terminal.wait()
+	ok(t, script.cmd.Process.Kill())
+	script.wait()
 	ok(t, syscall.Kill(pid, syscall.SIGHUP)) // in any case
 	for range 3 {
 		if !answers() {

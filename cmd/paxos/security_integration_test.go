@@ -37,14 +37,15 @@ func TestWithTLSAndATokenNobodyElseIsServed(t *testing.T) {
 		s.says(want, append([]string{"append", s.File(), big.NewInt(int64(n)).String(), "--server", big.NewInt(int64(n + 1)).String()}, right...)...)
 	}
 	s.says("0\n1\n2\n", append([]string{"list", s.File()}, right...)...)
+	paths := []string{"OURS", right[1], "THEIRS", theirs.Path("theirs.pem"), "TOKEN", token, "GUESS", tokenFile(t, "guess")}
 	for name, c := range map[string]struct{ args, want string }{
-		"no token":             {"--tls-ca " + right[1], "token"},
-		"a wrong token":        {"--tls-ca " + right[1] + " --token-file " + tokenFile(t, "guess"), "token"},
-		"a wrong authority":    {"--tls-ca " + theirs.Path("theirs.pem") + " --token-file " + token, "certificate"},
-		"the system's":         {"--tls --token-file " + token, "certificate"},
-		"no TLS":               {"--token-file " + token, ""},
-		"no token, list":       {"--tls-ca " + right[1] + " --list", "token"},
-		"wrong authority,list": {"--tls-ca " + theirs.Path("theirs.pem") + " --token-file " + token + " --list", "certificate"},
+		"no token":             {"--tls-ca OURS", "token"},
+		"a wrong token":        {"--tls-ca OURS --token-file GUESS", "token"},
+		"a wrong authority":    {"--tls-ca THEIRS --token-file TOKEN", "certificate"},
+		"the system's":         {"--tls --token-file TOKEN", "certificate"},
+		"no TLS":               {"--token-file TOKEN", ""},
+		"no token, list":       {"--tls-ca OURS --list", "token"},
+		"wrong authority,list": {"--tls-ca THEIRS --token-file TOKEN --list", "certificate"},
 	} {
 		args := []string{"append", s.File(), "9", "--timeout", "60"}
 		flags, list := strings.CutSuffix(c.args, " --list")
@@ -53,7 +54,7 @@ func TestWithTLSAndATokenNobodyElseIsServed(t *testing.T) {
 		} else if c.want == "certificate" { // no server can be reached, so the command runs until its timeout
 			args[4] = "2"
 		}
-		code, stdout, stderr := call(t, "", append(args, strings.Fields(flags)...)...)
+		code, stdout, stderr := call(t, "", append(args, arguments(flags, paths...)...)...)
 		if code != cli.ExitFailed || stdout != "" || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: exit code %d, stdout %q, stderr %q; want 1 and %q", name, code, stdout, stderr, c.want)
 		}

@@ -27,11 +27,12 @@ func given(t *testing.T, stdin string, args ...string) string {
 	return stdout
 }
 
-// arguments splits a line into words. Then it replaces a placeholder with a path, which may contain spaces.
-func arguments(line, placeholder, path string) []string {
+// arguments splits a line into words. Then it replaces placeholders with paths, which may contain spaces.
+func arguments(line string, placeholdersAndPaths ...string) []string {
+	paths := strings.NewReplacer(placeholdersAndPaths...)
 	words := strings.Fields(line)
 	for i := range words {
-		words[i] = strings.Replace(words[i], placeholder, path, 1)
+		words[i] = paths.Replace(words[i])
 	}
 	return words
 }

@@ -107,7 +107,8 @@ func startTorture(t *testing.T, workload string) *longTorture {
 func (p *longTorture) leftNothing() {
 	p.t.Helper()
 	waitOutput(p.t, "all processes to be gone", func() bool { return p.processes() == 0 })
-	if mounts := readFile(p.t, "/proc/self/mountinfo"); strings.Contains(mounts, p.dir) {
+	dir := strings.TrimPrefix(p.dir, os.TempDir()) // the kernel may spell that part differently
+	if mounts := readFile(p.t, "/proc/self/mountinfo"); strings.Contains(mounts, dir) {
 		p.t.Errorf("still mounted:\n%s", mounts)
 	}
 }

@@ -35,7 +35,7 @@ func TestADiskIsFilledFreedAndGoneAndNobodyElseSeesIt(t *testing.T) {
 	ok(t, os.WriteFile(filepath.Join(folder, "more"), []byte("x"), 0o644))
 
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if ok(t, err); strings.Contains(string(mounts), points) {
+	if ok(t, err); strings.Contains(string(mounts), belowTemp(points)) {
 		t.Errorf("this process sees the mounts:\n%s", mounts)
 	}
 	ok(t, d.copyStore(0, folder))
@@ -62,3 +62,7 @@ func TestAWipedMemberStaysOnItsDisk(t *testing.T) {
 		t.Errorf("the disk has %v, %v", found, err)
 	}
 }
+
+// belowTemp returns the end of a test's path, without TMPDIR. The kernel may spell that
+// part differently: it resolves links, and escapes spaces in the table of mounts.
+func belowTemp(path string) string { return strings.TrimPrefix(path, os.TempDir()) }

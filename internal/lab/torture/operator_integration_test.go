@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/history"
+	"paxos/internal/sys/terminal"
 )
 
 func operatorRun(t *testing.T, workload string) Options {
@@ -58,7 +59,7 @@ func foundedOperator(t *testing.T, prelude string) *operator {
 	r := &run{Options: operatorRun(t, Append)}
 	script := filepath.Join(t.TempDir(), "paxos")
 	// A child writes the script: while this process had it open, no other test could fork safely (ETXTBSY).
-	text := fmt.Sprintf("#!/bin/sh\n%s\nexec %s \"$@\"\n", prelude, r.Binary)
+	text := fmt.Sprintf("#!/bin/sh\n%s\nexec %s \"$@\"\n", prelude, terminal.ShellWords(r.Binary))
 	ok(t, exec.Command("sh", "-c", `printf %s "$1" > "$0" && chmod +x "$0"`, script, text).Run())
 	r.Binary = script
 	_, err := makeFolder(r.Dir)

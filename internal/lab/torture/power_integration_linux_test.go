@@ -100,7 +100,7 @@ func TestACutHidesNoFailure(t *testing.T) {
 func loopsBelow(dir string) (count int) {
 	devices, _ := filepath.Glob("/sys/block/loop*/loop/backing_file")
 	for _, device := range devices {
-		if image, _ := os.ReadFile(device); strings.HasPrefix(string(image), dir+"/") {
+		if image, _ := os.ReadFile(device); strings.Contains(string(image), belowTemp(dir)+"/") {
 			count++
 		}
 	}

@@ -243,7 +243,7 @@ func TestBranchesAreCheckedWithoutTheirLeaves(t *testing.T) {
 // Each byte of a database is used or unused. A change of a used byte must be
 // reported for the same page, unless the byte belongs to a value, for which the
 // owner of the database stores a checksum, or to a key of a branch or leaf.
-// Every third byte is changed; at the small size, a seventh of these.
+// At full size, every byte is changed, and otherwise a sample.
 func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	data := image(t, filepath.Join(t.TempDir(), "db"),
 		fill("big", 0, 90, 60), fill("small", 0, 3, 10), fill("long", 0, 2, 5000), fill("big", 10, 80, 59), fill("big", 20, 70, 58))

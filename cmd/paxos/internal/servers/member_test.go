@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paxos/internal/sys/terminal"
 )
 
 func TestAChangeThatTimesOutPointsToTheStatus(t *testing.T) {
@@ -23,7 +25,7 @@ func TestAChangeThatTimesOutPointsToTheStatus(t *testing.T) {
 		cmd.SetArgs([]string{file, "1", "127.0.0.1:5004"})
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)
-		if err := cmd.ExecuteContext(t.Context()); err == nil || strings.Contains(err.Error(), "paxos status "+file) != (code == "timeout") {
+		if err := cmd.ExecuteContext(t.Context()); err == nil || strings.Contains(err.Error(), "paxos status "+terminal.ShellWords(file)) != (code == "timeout") {
 			t.Errorf("%s: got %v", code, err)
 		}
 	}
