@@ -21,7 +21,7 @@ func packagedRotation(t *testing.T) (out string, rotate func()) {
 	dir := t.TempDir()
 	ok(t, os.Chmod(dir, 0o700)) // logrotate refuses a folder that a group can write to
 	config := filepath.Join(dir, "config")
-	local := strings.NewReplacer("/var/lib/paxos", dir, "su paxos paxos", "")
+	local := strings.NewReplacer("/var/lib/paxos/learner-*.values", `"`+dir+`/learner-*.values"`, "su paxos paxos", "")
 	ok(t, os.WriteFile(config, []byte(local.Replace(readFile(t, "../../packaging/logrotate"))), 0o600))
 	return filepath.Join(dir, "learner-2.values"), func() {
 		programOutput(t, "logrotate", "--force", "--state", filepath.Join(dir, "state"), config)

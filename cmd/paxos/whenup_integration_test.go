@@ -42,7 +42,7 @@ func TestARoleWarnsWhereItReachesThisHostOnly(t *testing.T) {
 const waiting = "waiting for a missing address"
 
 func TestAnAddressThatIsNotUpYetIsWaitedFor(t *testing.T) {
-	untilWaiting := "for i in $(seq 3000); do [ -e $log ] || break; grep -q '" + waiting + "' $log && break; sleep 0.05; done; "
+	untilWaiting := `for i in $(seq 3000); do [ -e "$log" ] || break; grep -q '` + waiting + `' "$log" && break; sleep 0.05; done; `
 	for _, c := range []struct{ args, up, begun string }{
 		{"server --cluster servers --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
 		{"server --cluster servers --node 192.0.2.7:5000 --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},

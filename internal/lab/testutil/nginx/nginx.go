@@ -35,10 +35,10 @@ func Start(t *testing.T, site string) (address string) {
 	}
 	dir := t.TempDir()
 	conf := strings.NewReplacer("DIR", dir, "SITE", before+"listen "+address+";"+after).Replace(`
-daemon off; master_process off; pid DIR/pid; error_log stderr; events {}
+daemon off; master_process off; pid "DIR/pid"; error_log stderr; events {}
 http {
     access_log off;
-    client_body_temp_path DIR/1; proxy_temp_path DIR/2; fastcgi_temp_path DIR/3; uwsgi_temp_path DIR/4; scgi_temp_path DIR/5;
+    client_body_temp_path "DIR/1"; proxy_temp_path "DIR/2"; fastcgi_temp_path "DIR/3"; uwsgi_temp_path "DIR/4"; scgi_temp_path "DIR/5";
     SITE
 }`)
 	ensure.NoError(t, os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600))
