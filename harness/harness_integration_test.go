@@ -77,30 +77,29 @@ const classicRun = `#!/usr/bin/env bash
 projdir="$1"
 conf=` + "`pwd`" + `/paxos.conf
 n="$2"
-KILLCMD="pkill -f $conf"
-$KILLCMD
+pkill -f "$conf"
 
 cd $projdir
 ../generate.sh $n > ../prop1
 ../generate.sh $n > ../prop2
 
-./acceptor.sh 1 $conf &
-./acceptor.sh 2 $conf &
-./acceptor.sh 3 $conf &
+./acceptor.sh 1 "$conf" &
+./acceptor.sh 2 "$conf" &
+./acceptor.sh 3 "$conf" &
 sleep 0.3
-./learner.sh 1 $conf > ../learn1 &
-./learner.sh 2 $conf > ../learn2 &
+./learner.sh 1 "$conf" > ../learn1 &
+./learner.sh 2 "$conf" > ../learn2 &
 sleep 0.3
-./proposer.sh 1 $conf &
-./proposer.sh 2 $conf &
+./proposer.sh 1 "$conf" &
+./proposer.sh 2 "$conf" &
 sleep 0.5
-./client.sh 1 $conf < ../prop1 &
-./client.sh 2 $conf < ../prop2 &
+./client.sh 1 "$conf" < ../prop1 &
+./client.sh 2 "$conf" < ../prop2 &
 for _ in {1..2400}; do
     test $(cat ../learn1 ../learn2 | wc -l) -ge $((4 * n)) && break
     sleep 0.1
 done
-$KILLCMD
+pkill -f "$conf"
 wait
 cd ..
 `

@@ -21,6 +21,7 @@ import (
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/lab/testutil/size"
 	"paxos/internal/lab/torture/report"
+	"paxos/internal/sys/terminal"
 )
 
 var buildDir string
@@ -157,7 +158,7 @@ func slowToComeBack(t *testing.T, program string) string {
 	script := fmt.Sprintf(`#!/bin/sh
 case "$*" in "proposer --id 1 "*) test -e %[1]s && sleep 2; touch %[1]s;; esac
 exec %[2]s "$@"
-`, mark, program)
+`, terminal.ShellWords(mark), terminal.ShellWords(program))
 	ok(t, os.WriteFile(file, []byte(script), 0o755))
 	return file
 }

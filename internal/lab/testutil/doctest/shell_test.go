@@ -37,7 +37,7 @@ func TestBlocksShareOneShell(t *testing.T) {
 	defer cancel()
 	for _, c := range []struct{ script, out, errOut string }{
 		{"x=7; mkdir a; cd a; sleep 1000 & pid=$!", "", ""},
-		{"echo $x; basename $PWD; kill -0 $pid; echo no >&2", "7\na\n", "no\n"},
+		{`echo $x; basename "$PWD"; kill -0 $pid; echo no >&2`, "7\na\n", "no\n"},
 		{"paxos; sudo echo root; ls ..", "paxos\nroot\na\nbin\nfile\n", ""},
 		{"cat", "", ""}, // stdin is empty
 		{"ip -o link | wc -l; pgrep -c sleep", "1\n1\n", ""},
