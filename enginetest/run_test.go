@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -87,7 +88,7 @@ func (r *recorder) Error(args ...any) { fmt.Fprintln(&r.failures, args...) }
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	minimiseRuns = 10 / size.Stride(10)
+	minimiseRuns = size.Among(1, 3, 10)
 	m.Run()
 }
 
@@ -101,6 +102,7 @@ func passes(t *testing.T, m Machine) {
 
 // failure runs a test that should fail, and returns its report.
 func failure(t *testing.T, m Machine) string {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // more workers would only begin seeds after the one that fails
 	r := &recorder{TB: t}
 	Run(r, m)
 	return r.failures.String()
