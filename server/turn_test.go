@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -62,6 +63,9 @@ func TestSendersWaitBeforeTheirBodiesAreRead(t *testing.T) {
 }
 
 func TestSlowSendersLoseTheirTurns(t *testing.T) {
+	// Two collections empty the pool of exchanges. One of an earlier test may have room for all that a sender sends here.
+	runtime.GC()
+	runtime.GC()
 	testbed.Test(t, func(t *testing.T) {
 		f := newTestServer(t, servertest.New(), Options{})
 		began := time.Now()
