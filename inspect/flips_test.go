@@ -33,16 +33,19 @@ func extents(t *testing.T, dir string) map[string][]extent {
 	databaseExtents(t, filepath.Join(dir, storage.DatabaseName), add)
 
 	log := filepath.Join(dir, storage.LogName)
+	var frames []wal.Found
 	must(t, wal.Inspect(wal.Options{Dir: log}, wal.Position{}, func(f wal.Found) error {
-		path := wal.SegmentPath(log, f.At.Segment)
-		if len(all[path]) == 0 {
+		if path := wal.SegmentPath(log, f.At.Segment); len(all[path]) == 0 {
 			add(path, 0, 64)
 		}
-		if f.Kind == wal.KindRecord || f.Kind == wal.KindCommit { // nothing follows the clean close
-			add(path, f.At.Offset, f.Bytes)
+		if f.Kind == wal.KindRecord || f.Kind == wal.KindCommit || f.Kind == wal.KindClose {
+			frames = append(frames, f)
 		}
 		return nil
 	}))
+	for _, f := range frames[:len(frames)-1] { // nothing follows the last one, which is a clean close
+		add(wal.SegmentPath(log, f.At.Segment), f.At.Offset, f.Bytes)
+	}
 	return all
 }
 

@@ -243,6 +243,7 @@ func TestBranchesAreCheckedWithoutTheirLeaves(t *testing.T) {
 // Each byte of a database is used or unused. A change of a used byte must be
 // reported for the same page, unless the byte belongs to a value, for which the
 // owner of the database stores a checksum, or to a key of a branch or leaf.
+// A longer length of an inline bucket at the end of a page is harmless, and is not reported.
 // At full size, every byte is changed, and otherwise a sample.
 func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	data := image(t, filepath.Join(t.TempDir(), "db"),
@@ -255,6 +256,8 @@ func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 	}
 	whole, _ := content(data)
 	structure, values := meant(t, f, m)
+	// The third and last element of the root is the inline bucket "small". An element ends with the length of its value.
+	inlineLength := int(f.Walk(m, nil).Root().root)*PageBytes + headerBytes + 3*elementBytes - 4
 	found, slack := 0, 0
 	for off := 0; off < len(data); off += size.Among(21, 3, 1) {
 		data[off] ^= 1 << (off / 3 % 8)
@@ -262,6 +265,8 @@ func TestEveryFlippedByteOfThePagesIsFound(t *testing.T) {
 		switch {
 		case structure[off] && len(problems) == 0 && len(lines) == len(whole) && !slices.Equal(lines, whole):
 			found++ // the length of the last value in a page, which changes that value
+		case off == inlineLength && len(problems) == 0 && slices.Equal(lines, whole):
+			slack++ // the bucket has only gained unused bytes of its page
 		case structure[off] && len(problems) == 0:
 			t.Errorf("byte %d of page %d was flipped, but nothing was reported", off%PageBytes, off/PageBytes)
 		case structure[off]:
