@@ -32,9 +32,9 @@ func (s serving) startSyslogNG(file string) *programProcess {
 	}
 	dir := s.t.TempDir()
 	ok(s.t, os.WriteFile(dir+"/config", []byte("@version: current\n"+config), 0o600))
-	// In the locale C, it refuses a path with an accent.
-	return commandTo(s.t, dir, os.DevNull, "env", "no_proxy=*", "LC_ALL=C.UTF-8", "syslog-ng", "--foreground", "--stderr", "--no-caps",
-		"--cfgfile", dir+"/config", "--persist-file", dir+"/persist", "--pidfile", dir+"/pid", "--control", "control")
+	// The paths are relative, because it refuses an argument with an accent.
+	return commandTo(s.t, dir, os.DevNull, "env", "no_proxy=*", "syslog-ng", "--foreground", "--stderr", "--no-caps",
+		"--cfgfile", "./config", "--persist-file", "./persist", "--pidfile", "./pid", "--control", "control")
 }
 
 func TestSyslogNGLosesNoLineWhileLeadersAreKilled(t *testing.T) {
