@@ -22,6 +22,16 @@ type Log struct {
 	Dir string // of the store
 }
 
+// SegmentError is returned by Log.Unseal if the bytes in a segment cannot be read. Its text is that of Err.
+type SegmentError struct {
+	Path string
+	Err  error
+}
+
+func (e *SegmentError) Error() string { return e.Err.Error() }
+
+func (e *SegmentError) Unwrap() error { return e.Err }
+
 func (s *Store) logReader() Log { return Log{s.fs, s.dir} }
 
 // Unseal checks a value of the database and returns it without its checksum, and with
@@ -96,18 +106,18 @@ func (l Log) join(dst []byte, v InLog) (_ []byte, err error) {
 		for n < len(refs) && refs[n].segment == refs[0].segment {
 			n++
 		}
-		if dst, err = l.read(dst, refs[:n]); err != nil {
-			return nil, err
+		path := wal.SegmentPath(filepath.Join(l.Dir, LogName), refs[0].segment)
+		if dst, err = l.read(dst, path, refs[:n]); err != nil {
+			return nil, &SegmentError{Path: path, Err: err}
 		}
 		refs = refs[n:]
 	}
 	return append(dst, v.After...), nil
 }
 
-// read appends the data that refs, all to the same segment, refer to. It reads neighbors with the
+// read appends the data that refs, all to the segment at path, refer to. It reads neighbors with the
 // gaps between them into the spare capacity of dst, and then closes the gaps.
-func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
-	path := wal.SegmentPath(filepath.Join(l.Dir, LogName), refs[0].segment)
+func (l Log) read(dst []byte, path string, refs []ref) ([]byte, error) {
 	file, err := l.FS.OpenRead(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, path)

@@ -22,7 +22,7 @@ type Saved struct {
 var ErrImages = errors.New("the list is not whole")
 
 // OpenSaved opens the checkpoint of the store in o.Dir, whatever its identity; o.Want is ignored.
-// It reads the parts of the log that the checkpoint refers to. No process may use the store, unless o.Pinned is set;
+// It reads the parts of the log that the checkpoint refers to. With the default o.OpenDB, no process may use the store;
 // otherwise the error is ErrLocked.
 func OpenSaved(o Options) (*Saved, error) {
 	o.Want = Identity{Role: protocol.RoleServer, ID: 1}

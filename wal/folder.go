@@ -1,7 +1,9 @@
 package wal
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -36,7 +38,19 @@ func filePath(dir string, id uint64, kind string) string {
 // folder lists the files of the log by suffix, in ascending order.
 type folder map[string][]entry
 
-func readFolder(fsys vfs.FS, dir string) (folder, error) {
+// listTries limits how often a folder is listed. A reader without the lock sees the writer rename files.
+const listTries = 10
+
+func readFolder(fsys vfs.FS, dir string) (f folder, err error) {
+	for range listTries {
+		if f, err = listFolder(fsys, dir); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return f, err
+}
+
+func listFolder(fsys vfs.FS, dir string) (folder, error) {
 	names, err := fsys.List(dir)
 	if err != nil {
 		return nil, fmt.Errorf("wal: list %s: %w", dir, err)

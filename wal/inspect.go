@@ -42,6 +42,7 @@ type Found struct {
 	Batch   uint64 // number of the batch that a commit or close marker ends
 	Records uint32 // number of records in that batch
 	Detail  string // the fault in a damaged item, or why the rest of a segment is unused
+	Gap     bool   // the damage is that the segment before this one is missing
 }
 
 // Inspect calls visit for every item of the log in o.Dir, starting at from, in order. If visit
@@ -69,7 +70,7 @@ func (in *inspection) run() error {
 			continue
 		}
 		if i > 0 && in.segments[i-1].id+1 != e.id && e.id != in.from.Segment {
-			if err := in.damaged(Position{e.id, 0}, 0, "the segment before this one is missing"); err != nil {
+			if err := in.show(Found{At: Position{e.id, 0}, Kind: KindDamaged, Detail: "the segment before this one is missing", Gap: true}); err != nil {
 				return err
 			}
 			in.next = 0

@@ -189,8 +189,8 @@ func TestOnlyABadBlockIsDamage(t *testing.T) {
 	image := boltImage(t, 900)
 	failed := 0
 	for from := int64(0); from < int64(len(image)); from += 8 * boltPageBytes {
-		outage := inspectPages("db", failing{bytes.NewReader(image), from, unix.EIO}, int64(len(image)))
-		err := inspectPages("db", failing{bytes.NewReader(image), from, diskread.ErrBadBlock}, int64(len(image)))
+		outage := CheckPages("db", failing{bytes.NewReader(image), from, unix.EIO}, int64(len(image)))
+		err := CheckPages("db", failing{bytes.NewReader(image), from, diskread.ErrBadBlock}, int64(len(image)))
 		if errors.Is(outage, ErrCorrupt) || errors.Is(outage, unix.EIO) != (err != nil) {
 			t.Errorf("an outage from %d on: %v", from, outage)
 		}

@@ -39,10 +39,12 @@ func inspectBolt(path string) error {
 	if err != nil {
 		return err
 	}
-	return inspectPages(path, newFileReader(path, file), info.Size())
+	return CheckPages(path, newFileReader(path, file), info.Size())
 }
 
-func inspectPages(path string, under io.ReaderAt, size int64) error {
+// CheckPages checks a database file of a size as OpenBolt does, without its lock: the meta pages,
+// the branch pages and the free list. Damage is an ErrCorrupt. path is for errors.
+func CheckPages(path string, under io.ReaderAt, size int64) error {
 	reader := &systemReader{under: under}
 	file := pages.New(path, reader, size)
 	meta, problems, err := file.Newest()

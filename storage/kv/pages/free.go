@@ -23,6 +23,7 @@ func (f *File) Free(m Meta) FreeSet {
 	if !w.freelist() || w.incomplete {
 		return FreeSet{}
 	}
+	w.seen.useWords()
 	for id := m.Freelist; id < m.Freelist+w.Stats.Freelist; id++ { // seen, but not free
 		w.seen.words[id/64] &^= 1 << (id % 64)
 	}

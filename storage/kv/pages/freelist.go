@@ -7,26 +7,49 @@ import (
 	"io"
 )
 
-// bitmap is a set of pages.
+// bitmap is a set of pages. It begins as a map, so that the search for one key costs little in a large file.
 type bitmap struct {
-	words []uint64
+	words []uint64 // nil while the set is in few
+	few   map[uint64]bool
 	n     uint64
 }
 
-func newBitmap(n uint64) bitmap { return bitmap{make([]uint64, n/64+1), n} }
+// fewShare is the part of the pages that a map holds: one in so many.
+const fewShare = 4096
+
+func newBitmap(n uint64) bitmap { return bitmap{few: map[uint64]bool{}, n: n} }
 
 // set adds a page and reports whether it is new.
 func (b *bitmap) set(id uint64) bool {
-	if id >= b.n {
+	if id >= b.n || b.has(id) {
 		return false
 	}
-	word, bit := &b.words[id/64], uint64(1)<<(id%64)
-	was := *word & bit
-	*word |= bit
-	return was == 0
+	if b.words == nil && uint64(len(b.few)) < b.n/fewShare {
+		b.few[id] = true
+		return true
+	}
+	b.useWords()
+	b.words[id/64] |= 1 << (id % 64)
+	return true
 }
 
-func (b *bitmap) has(id uint64) bool { return id < b.n && b.words[id/64]&(1<<(id%64)) != 0 }
+// useWords moves the set into words, unless it is there.
+func (b *bitmap) useWords() {
+	if b.words != nil {
+		return
+	}
+	b.words = make([]uint64, b.n/64+1)
+	for id := range b.few {
+		b.words[id/64] |= 1 << (id % 64)
+	}
+}
+
+func (b *bitmap) has(id uint64) bool {
+	if b.words == nil {
+		return b.few[id]
+	}
+	return id < b.n && b.words[id/64]&(1<<(id%64)) != 0
+}
 
 // Rest checks the pages that are not in a tree: exactly these must be in the free list. Call
 // it after all trees were visited.

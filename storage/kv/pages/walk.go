@@ -3,6 +3,7 @@ package pages
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -46,13 +47,17 @@ type Stats struct {
 	Depth                            int    // number of levels of the deepest tree
 }
 
+// ErrCut matches the Problem of a file that is shorter than its pages.
+var ErrCut = errors.New("the file is cut")
+
 // Walk returns a Walk over the pages of the transaction of m. It calls report for every problem.
 func (f *File) Walk(m Meta, report func(Problem)) *Walk {
 	w := &Walk{file: f, meta: m, report: report}
 	limit := uint64(f.size)/PageBytes + 1
 	w.seen = newBitmap(min(m.Pages, limit))
 	if m.Pages > limit-1 {
-		w.problemf(f.size, "the file is cut: it has %d bytes, but its %d pages take %d", f.size, m.Pages, m.Pages*PageBytes)
+		w.incomplete = true
+		report(Problem{f.size, fmt.Sprintf("%v: it has %d bytes, but its %d pages take %d", ErrCut, f.size, m.Pages, m.Pages*PageBytes), ErrCut})
 	}
 	return w
 }
