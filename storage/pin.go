@@ -16,6 +16,8 @@ type Pin struct {
 	*kv.Pin
 	// Durable is the end of the durable log right after the view was taken.
 	Durable Position
+
+	updateSteps uint64 // of the store, when the view was taken
 }
 
 // Pin pins the current state of the database. It changes nothing, and its
@@ -34,7 +36,7 @@ func (s *Store) Pin() (*Pin, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pin a view of the database: %w", err)
 	}
-	pin := &Pin{Pin: held, Durable: s.log.End()}
+	pin := &Pin{Pin: held, Durable: s.log.End(), updateSteps: s.updateSteps.Load()}
 	s.pins[pin] = s.firstNeeded()
 	return pin, nil
 }
@@ -53,6 +55,15 @@ func (s *Store) forgetLostPins() {
 		case <-pin.Lost():
 			delete(s.pins, pin)
 		default:
+		}
+	}
+}
+
+// releaseOlderPins releases the pins that keep space: those from before the last transaction. The caller holds databaseMu.
+func (s *Store) releaseOlderPins() {
+	for pin := range s.pins {
+		if pin.updateSteps != s.updateSteps.Load() {
+			pin.Release()
 		}
 	}
 }

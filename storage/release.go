@@ -9,6 +9,7 @@ const slackBytes = 32 << 20
 // ReleaseSpace takes one short step to return the disk space of dropped chunks and images to the
 // file system, and reports whether it should be called again at once. It is cheap if there is
 // little to return. Space that a Pin needs is returned by a call after the Pin's release.
+// After FreeSpares, it releases such a Pin itself.
 // It belongs to the goroutine that calls Checkpoint. An error is permanent (rule 9).
 func (s *Store) ReleaseSpace() (more bool, err error) {
 	if more, err := s.dropSome(); more || err != nil { // trimmed chunks that checkpoints have left
@@ -18,6 +19,9 @@ func (s *Store) ReleaseSpace() (more bool, err error) {
 	defer s.databaseMu.Unlock()
 	if err := s.firstErr.get(); err != nil {
 		return false, err
+	}
+	if s.diskLow.Load() { // a trim must free space; the reader continues in a new view, or gets an error
+		s.releaseOlderPins()
 	}
 	// Dropped chunks may have referred to the log, and an idle store has no next checkpoint.
 	if err := s.dropFront("deletion"); err != nil {

@@ -94,3 +94,31 @@ func TestLimitLogOnlyLowersTheLimit(t *testing.T) {
 		}
 	}
 }
+
+// A reader that waits in a pager keeps its pin for minutes.
+func TestAPinDoesNotKeepATrimFromFreeingAFullDisk(t *testing.T) {
+	needs.Linux(t, "only Linux punches holes")
+	const count, dropped, size = 40, 36, 256 << 10
+	w := onDisk(t, t.TempDir())
+	c := w.freeze(1)
+	for n := range uint64(count) {
+		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, size)})
+	}
+	c.ChunkCount = count
+	must(t, w.store.Checkpoint(c))
+	_, err := w.store.Pin()
+	must(t, err)
+	must(t, w.store.FreeSpares()) // the disk is nearly full
+	if w.releaseSpace(t); !w.store.Pinned() {
+		t.Error("a pin that keeps no space was released")
+	}
+	w.dropChunks(t, dropped)
+	if w.releaseSpace(t); !w.store.Pinned() {
+		t.Error("a pin was released although the disk has room")
+	}
+	must(t, w.store.FreeSpares())
+	if w.releaseSpace(t); w.store.Pinned() || w.store.Stats().DatabaseBytes > (count-dropped+1)*size {
+		t.Errorf("%d bytes are left for %d chunks", w.store.Stats().DatabaseBytes, count-dropped)
+	}
+	must(t, w.store.Close(nil))
+}
