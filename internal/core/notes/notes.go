@@ -2,6 +2,7 @@ package notes
 
 import (
 	"encoding/binary"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -69,6 +70,21 @@ func (s *State) MetadataOf(cluster protocol.ClusterID, id protocol.NodeID) strin
 // Is reports whether an entry is a note.
 func Is(e list.Entry) bool {
 	return e.Part && len(e.Payload) > 0 && e.Payload[0] >= kindTime && e.Payload[0] <= kindMetadata
+}
+
+// Describe returns a few words on a note, for people, and its command if it is a fenced one.
+func Describe(e list.Entry) (text string, command []byte) {
+	switch kind, body := e.Payload[0], e.Payload[1:]; {
+	case kind == kindTime && len(body) == 8:
+		return "time " + time.Unix(0, int64(order.Uint64(body))).UTC().Format(time.RFC3339Nano), nil
+	case kind == kindClaim:
+		return "new term", nil
+	case kind == kindFenced && len(body) >= 8:
+		return fmt.Sprintf("only in term %d", order.Uint64(body)), body[8:]
+	case kind == kindMetadata && len(body) >= 4:
+		return fmt.Sprintf("metadata of member %d", order.Uint32(body)), nil
+	}
+	return "malformed note", nil
 }
 
 // State is the result of the notes so far. Copies are independent of each other.
