@@ -59,7 +59,7 @@ func readBallots(folders []*Folder, from logStart) (*ballots, error) {
 		for _, v := range f.State().Restored.Votes {
 			b.locate(f, 0, v)
 		}
-		if err := f.votesInLog(from(f), func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil {
+		if err := f.votesInLog(from(f), func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil && !f.missed.log {
 			f.reportLog(err) // the other stores may show enough
 		}
 		if err := cmp.Or(f.ctx.Err(), f.Err()); err != nil {
@@ -119,7 +119,9 @@ func (b *ballots) load(first protocol.Instance) {
 	b.bytes = 0
 	for _, s := range b.segments {
 		if b.err == nil && s.lowest <= b.last && s.highest >= first {
-			b.err = b.read(s)
+			if err := b.read(s); !s.folder.missed.log { // the caller decides what a gap means
+				b.err = err
+			}
 		}
 	}
 }

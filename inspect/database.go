@@ -31,7 +31,13 @@ func (f *Folder) reportDatabase(offset int64, format string, args ...any) {
 
 // walk returns a walk over the database that reports damaged pages.
 func (f *Folder) walk() *pages.Walk {
-	return f.file.Walk(f.meta, func(p pages.Problem) { f.reportDatabase(p.Offset, "%s", p.Detail) })
+	return f.now.file.Walk(f.now.meta, func(p pages.Problem) {
+		x := Finding{File: f.path(storage.DatabaseName), Offset: p.Offset, Detail: p.Detail}
+		if errors.Is(p, pages.ErrCut) {
+			x.kind = kindCut
+		}
+		f.report(x)
+	})
 }
 
 // stored is a value of the database that was read and verified.
@@ -41,7 +47,7 @@ type stored struct {
 	at    int64 // offset of the key in the file
 }
 
-// values visits the values of a bucket from a key on, in order, and reports damaged ones.
+// values visits the values of a bucket from a key on, in order, and reports damaged ones. The caller is within a read.
 func (f *Folder) values(b kv.Bucket, from []byte, visit func(stored) error) error {
 	w, tree, found := f.bucket(b)
 	if !found {
@@ -52,7 +58,7 @@ func (f *Folder) values(b kv.Bucket, from []byte, visit func(stored) error) erro
 
 // bucket returns the tree of a bucket, and the walk that has found it.
 func (f *Folder) bucket(b kv.Bucket) (w *pages.Walk, tree pages.Tree, found bool) {
-	if !f.hasMeta {
+	if !f.now.hasMeta {
 		return nil, tree, false
 	}
 	w = f.walk()
@@ -80,17 +86,21 @@ func sealedValue(e *pages.Element, b kv.Bucket, buffer []byte) ([]byte, error) {
 func (f *Folder) valuesIn(w *pages.Walk, tree pages.Tree, b kv.Bucket, from []byte, visit func(*pages.Element, []byte) error) error {
 	var sealed []byte // the value including its checksum
 	return w.Values(tree, from, func(e *pages.Element) (err error) {
-		if err := f.ctx.Err(); err != nil {
-			return err
-		}
 		var value []byte
 		if sealed, err = sealedValue(e, b, sealed); err == nil {
 			value, err = f.storeLog().Unseal(b, e.Key, sealed)
 		}
 		if err != nil {
 			f.outage.note(err)
-			f.reportValue(e, "%v", err)
-			return f.outage.err
+			f.reportValue(e, "%w", err)
+			return cmp.Or(f.outage.err, f.advance(e.Bytes))
+		}
+		advance := f.advanceSlowly
+		if b == storage.BucketMeta { // every reader needs the State, which must be read before the view ends
+			advance = f.advance
+		}
+		if err := advance(int64(len(value))); err != nil {
+			return err
 		}
 		return visit(e, value)
 	})
@@ -107,7 +117,13 @@ func (f *Folder) tree(e *pages.Element) (pages.Tree, bool) {
 
 // reportValue reports damage in a value. The damage may also be in the value's entry in the page.
 func (f *Folder) reportValue(e *pages.Element, format string, args ...any) {
-	f.reportDatabase(e.At, "%s (its entry in the page's table is at offset %d)", fmt.Sprintf(format, args...), e.Entry)
+	err := fmt.Errorf(format, args...)
+	x := Finding{File: f.path(storage.DatabaseName), Offset: e.At, Detail: fmt.Sprintf("%v (its entry in the page's table is at offset %d)", err, e.Entry)}
+	if in, ok := errors.AsType[*storage.SegmentError](err); ok {
+		x.kind = kindReference
+		x.segment = in.Path
+	}
+	f.report(x)
 }
 
 // storeLog returns the log that values of the database refer to.
@@ -127,11 +143,17 @@ func (f *Folder) DamagedChunk(number uint64) (damage Finding, err error) {
 
 func (f *Folder) damageOf(bucket kv.Bucket, key []byte) (first Finding, err error) {
 	defer f.redirect(func(x Finding) { first = cmp.Or(first, x) })()
-	err = f.values(bucket, key, func(s stored) error {
-		if bytes.Equal(s.key, key) {
-			f.reportDatabase(s.at, "it cannot be decoded")
-		}
-		return errEnough
+	err = f.read(func() error {
+		first = Finding{}
+		return f.values(bucket, key, func(s stored) error {
+			if bytes.Equal(s.key, key) {
+				f.reportDatabase(s.at, "it cannot be decoded")
+			}
+			return errEnough
+		})
 	})
-	return first, err
+	if err != nil {
+		return Finding{}, err
+	}
+	return first, nil
 }

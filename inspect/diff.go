@@ -12,7 +12,6 @@ import (
 	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // Difference is the result of Diff.
@@ -79,8 +78,13 @@ type VoteDiff struct {
 
 // Diff compares the stores of a cluster's nodes: their votes, the heads of lists at
 // the same instance, and their lists, as far as these overlap.
-// It returns an error if a list cannot be read further, or the Err of a folder.
+// Entries that a node trims meanwhile are not compared; NodeState.Unknown names them.
+// The error is the Err of a folder, or that of its context.
 func Diff(folders []*Folder) (Difference, error) {
+	return summarize(folders, func() (Difference, error) { return diff(folders) })
+}
+
+func diff(folders []*Folder) (Difference, error) {
 	var d Difference
 	var furthest protocol.Instance
 	for _, f := range folders {
@@ -98,20 +102,29 @@ func Diff(folders []*Folder) (Difference, error) {
 	d.foreign(folders)
 	d.heads(folders)
 	d.votes(folders, furthest)
-	err := d.lists(folders)
-	for _, f := range folders {
-		err = cmp.Or(f.Err(), err)
-	}
+	d.lists(folders)
 	d.Result = Agree
 	for i, f := range folders {
-		if d.Nodes[i].Damaged = f.damage; len(f.damage) > 0 {
-			d.Result = AgreeSoFar // damaged parts were left out of the comparison
+		n := &d.Nodes[i]
+		n.Damaged = f.damage
+		n.Unknown = append(n.Unknown, f.uncompared()...)
+		if len(f.damage) > 0 || f.missed.end > 0 { // these parts were left out of the comparison
+			d.Result = AgreeSoFar
 		}
 	}
 	if d.Lists != nil || len(d.Votes) > 0 || len(d.Heads) > 0 || len(d.Foreign) > 0 {
 		d.Result = DoNotAgree
 	}
-	return d, err
+	return d, nil
+}
+
+// uncompared describes the entries that a comparison has missed, if there are any.
+func (f *Folder) uncompared() []string {
+	if f.missed.end == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("entries %d to %d were not all compared: the store changed before they were read",
+		f.missed.first*protocol.ChunkEntries, f.missed.end*protocol.ChunkEntries-1)}
 }
 
 func (f *Folder) nodeState() NodeState {
@@ -132,7 +145,7 @@ func (f *Folder) nodeState() NodeState {
 func (d *Difference) foreign(folders []*Folder) {
 	var cards []meeting.Card
 	for _, f := range folders {
-		card := meeting.Card{Cluster: f.identity.Cluster, Founding: storage.ReadFounding(f.dir, f.identity)}
+		card := meeting.Card{Cluster: f.identity.Cluster, Founding: f.founding}
 		switch i := slices.IndexFunc(cards, func(earlier meeting.Card) bool { return meeting.Meet(earlier, card).Relation == meeting.Other }); {
 		case i < 0:
 			cards = append(cards, card)
@@ -175,15 +188,15 @@ func (f *Folder) comparableHead() []byte {
 }
 
 // lists compares each list with all before it. No single one need have all entries: it may be short, or trimmed.
-func (d *Difference) lists(folders []*Folder) (err error) {
+func (d *Difference) lists(folders []*Folder) {
 	var earlier []*Folder
 	for _, f := range folders {
 		if s := f.State(); s.List == nil || s.SessionsOnly {
 			continue
 		}
 		for _, other := range earlier {
-			if d.Lists, err = compareLists(other, f); d.Lists != nil || err != nil {
-				return err
+			if d.Lists = compareLists(other, f); d.Lists != nil {
+				return
 			}
 		}
 		// Usually one list contains all others, and stands for them.
@@ -191,7 +204,6 @@ func (d *Difference) lists(folders []*Folder) (err error) {
 			earlier = append(slices.DeleteFunc(earlier, func(other *Folder) bool { return other.listIsWithin(f) }), f)
 		}
 	}
-	return nil
 }
 
 // listIsWithin reports whether another store has an entry at each index at which this one has.
@@ -203,7 +215,7 @@ func (f *Folder) listIsWithin(other *Folder) bool {
 
 // compareLists returns the first difference between two lists, up to the shorter one's length.
 // Leading chunks are compared by the checksum of their content, the rest entry by entry.
-func compareLists(a, b *Folder) (*ListDiff, error) {
+func compareLists(a, b *Folder) *ListDiff {
 	from := equalChunks(a, b) * protocol.ChunkEntries
 	until := min(a.State().Known.Length(), b.State().Known.Length())
 	nextA, stopA := iter.Pull2(a.entries(from))
@@ -221,10 +233,10 @@ func compareLists(a, b *Folder) (*ListDiff, error) {
 			}
 		}
 		if !okA || !okB || i >= until {
-			return nil, nil
+			return nil
 		}
 		if !bytes.Equal(x, y) {
-			return &ListDiff{i, a.dir, bytes.Clone(x), b.dir, bytes.Clone(y)}, nil
+			return &ListDiff{i, a.dir, bytes.Clone(x), b.dir, bytes.Clone(y)}
 		}
 	}
 }
@@ -232,14 +244,23 @@ func compareLists(a, b *Folder) (*ListDiff, error) {
 // errStopped ends the reading of a list when the loop over its iterator has ended.
 var errStopped = errors.New("stopped")
 
+// entries iterates over the entries that can still be read. Folder.missed records the others.
 func (f *Folder) entries(from uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
-		_ = f.Entries(from, func(i uint64, payload []byte) error {
-			if !yield(i, payload) {
-				return errStopped
+		for {
+			err := f.Entries(from, func(i uint64, payload []byte) error {
+				if !yield(i, payload) {
+					return errStopped
+				}
+				return nil
+			})
+			// The end of the list is in memory, so it needs no view.
+			next := f.missed.end * protocol.ChunkEntries
+			if err == nil || errors.Is(err, errStopped) || next <= from {
+				return
 			}
-			return nil
-		})
+			from = next
+		}
 	}
 }
 

@@ -15,6 +15,9 @@
 // and continue. They return only errors of visit, and errors after which they cannot
 // continue.
 //
+// A change of the store is never a Finding. A list continues in a new view of the files, and a summary
+// starts again. If that is not possible, the error matches list.ErrTrimmed or [ErrChanged].
+//
 // # Implementation
 //
 // The log is read by the code that recovers it (wal.Check, wal.Inspect). The database is
@@ -24,9 +27,10 @@
 //
 // # Source files
 //
-// docs/reference/inspect.md describes the commands and the checks. folder.go opens a folder, and
-// live.go contacts a running node. database.go and log.go read the two parts of a store,
-// and state.go and known.go combine them. saved.go lets package storage read a running store.
-// Other files implement one view each, instance.go with replay.go, ballots.go, match.go and trace.go;
+// docs/reference/inspect.md describes the commands and the checks. folder.go opens a folder. view.go decides
+// whether what was read counts, with live.go for a running node and stamps.go for a stopped one; pace.go spares
+// a busy node. database.go, chunks.go and log.go read the parts of a store, and state.go and known.go combine them.
+// saved.go lets package storage read a store without its lock.
+// Other files implement one command each, instance.go with replay.go, ballots.go, match.go and trace.go;
 // overview.go combines diff.go with that replay; verify*.go check everything.
 package inspect

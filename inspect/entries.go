@@ -7,49 +7,12 @@ import (
 	"paxos/internal/base/crc"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 )
-
-// Chunk is a chunk of the list as it is stored.
-type Chunk struct {
-	Number     uint64 `json:"number"`
-	First      uint64 `json:"first"` // index of its first entry
-	Bytes      int    `json:"bytes"` // as stored
-	RawBytes   int    `json:"raw_bytes"`
-	Sum        string `json:"crc32c"` // of its content; equal on all nodes
-	Compressed bool   `json:"compressed"`
-	Ahead      bool   `json:"ahead,omitempty"` // not yet needed by the head of the checkpoint
-
-	info list.ChunkInfo
-	data []byte
-}
-
-// Raw appends the chunk's entries to dst, encoded as in protocol.Run.
-func (c *Chunk) Raw(dst []byte) ([]byte, error) { return list.DecodeChunk(dst, c.data) }
-
-// Chunks visits the chunks from number from on, in order, without decoding their content.
-func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
-	count := f.State().Saved.ChunkCount
-	return f.values(storage.BucketChunks, storage.NumberKey(from), func(v stored) error {
-		n, err := storage.DecodeNumberKey(v.key)
-		var info list.ChunkInfo
-		if err == nil {
-			info, err = list.PeekChunk(v.value)
-		}
-		if err != nil {
-			f.reportDatabase(v.at, "chunk %x: %v", v.key, err)
-			return nil
-		}
-		return visit(&Chunk{
-			Number: n, First: n * protocol.ChunkEntries, Bytes: len(v.value), RawBytes: info.RawBytes,
-			Sum: fmt.Sprintf("%08x", info.Sum), Compressed: info.Compressed, Ahead: n >= count, info: info, data: v.value,
-		})
-	})
-}
 
 // Entries visits the entries of State.Known from index from on, in order. It reports
 // damaged chunks and skips their entries. Trimmed entries are visited if their chunks are still needed,
 // unless they are erased (list.Entry.Erased). A payload is valid only during the call of visit.
+// If the store changes meanwhile, the errors are those of Chunks.
 func (f *Folder) Entries(from uint64, visit func(index uint64, payload []byte) error) error {
 	return f.EntriesWithParts(from, func(e list.Entry) error {
 		if e.Erased() {
@@ -69,6 +32,9 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 	if s.List != nil { // earlier chunks may wait to be deleted, and have gaps
 		from = max(from, max(s.Known.Front().Floor, s.Images.Kept)*protocol.ChunkEntries)
 	}
+	if s.List != nil && from >= s.Saved.ChunkCount*protocol.ChunkEntries {
+		return f.entriesInMemory(from, visit)
+	}
 	var raw []byte
 	err := f.Chunks(from/protocol.ChunkEntries, func(c *Chunk) error {
 		if c.Ahead {
@@ -84,7 +50,13 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 	if err != nil {
 		return err
 	}
-	if s.List == nil {
+	return f.entriesInMemory(from, visit)
+}
+
+// entriesInMemory is EntriesWithParts for the entries after the stored chunks, which need no view.
+func (f *Folder) entriesInMemory(from uint64, visit func(list.Entry) error) error {
+	s := f.State()
+	if s.List == nil || s.SessionsOnly {
 		return f.ctx.Err()
 	}
 	tail := max(from, s.Saved.ChunkCount*protocol.ChunkEntries)

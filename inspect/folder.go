@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 	"paxos/storage/kv/pages"
 	"paxos/vfs"
@@ -24,30 +25,26 @@ type Options struct {
 	// Context, if not nil, aborts running methods when it ends. They then
 	// return its error, and the results of State and Store are incomplete.
 	Context context.Context
+	// Progress, if not nil, is called several times a second during long work, with the bytes read so far.
+	Progress func(bytes int64)
 }
 
 // Folder is a node's data folder, opened for inspection. It is not safe for concurrent use.
 type Folder struct {
-	ctx      context.Context
-	dir      string
-	report   func(Finding)
-	identity storage.Identity
-	whole    bool   // identity was read from its file
-	found    string // other place where identity was found; "": none
+	*view         // the first view: that of the identity and the State
+	now     *view // the view that is read; see view.go
+	reading bool  // the caller is within read
 
-	db      *os.File // nil: cannot be opened
-	outage  *outage
-	file    *pages.File
-	meta    pages.Meta
-	hasMeta bool
-	opening []Finding // found by Open; State reports them
-	damage  []Finding // reported damage without duplicates, at most maxDamage
-	state   *State    // result of State
+	ctx    context.Context
+	dir    string
+	report func(Finding)
+	outage *outage
+	pace   *pace
 
-	host         *pinningProcess // running process that has pinned a view; nil: none
-	lockHolderID int             // process that uses the folder but cannot be asked; 0: none known
-	lost         error           // why a lost view could not be replaced; nil: the view is intact
-	unreachable  string          // why the process that uses the folder cannot be asked; "": not in use
+	damage []Finding // reported damage without duplicates, at most maxDamage
+	state  *State    // result of State
+	lost   error     // why state could not be read
+	missed missed    // since state was read
 }
 
 // Open opens a folder for inspection. It returns storage.ErrNotFormatted if the
@@ -60,9 +57,13 @@ func Open(dir string, o Options) (*Folder, error) {
 		f.ctx = context.Background()
 	}
 	f.report = func(x Finding) { f.recordFinding(x, o.Report) }
-	if err := cmp.Or(f.open(), f.Err()); err != nil {
-		return nil, errors.Join(storage.Denied(err, dir), f.Close())
+	f.pace = &pace{progress: o.Progress, reported: time.Now(), end: logEnd(dir)}
+	v, err := f.openView()
+	if err != nil {
+		return nil, err
 	}
+	f.view = v
+	f.now = v
 	return f, nil
 }
 
@@ -71,7 +72,7 @@ const maxDamage = 100
 
 // recordFinding records and reports a finding. It ignores damage that was already reported.
 func (f *Folder) recordFinding(x Finding, report func(Finding)) {
-	if !x.Note && slices.Contains(f.damage, x) || f.ctx.Err() != nil || f.outage.err != nil { // aborted reads look damaged
+	if !x.Note && slices.Contains(f.damage, x) || !f.counts(x) {
 		return
 	}
 	if !x.Note && len(f.damage) < maxDamage {
@@ -89,32 +90,43 @@ func (f *Folder) redirect(report func(Finding)) (restore func()) {
 	return func() { f.report = before }
 }
 
+// note reports something harmless about the whole folder.
+func (f *Folder) note(detail string) {
+	f.report(Finding{File: f.dir, Offset: -1, Detail: detail, Note: true})
+}
+
+// open fills in the view.
 func (f *Folder) open() error {
-	if err := f.readIdentity(); err != nil {
-		return err
+	f.stamps, f.segments = takeStamps(f.dir)
+	identityErr := f.readIdentity()
+	pinErr := f.pin()
+	incomplete := identityErr == nil && f.stamps.identity == stamp{} // the identity is the last file of a new store
+	if f.host == nil && f.usedByOther() && (incomplete || f.judge().Interrupted()) {
+		return fmt.Errorf("%s: %w: %s is making a new one; try again when it has finished", f.dir, ErrChanged, f.user())
 	}
-	if err := f.pin(); err != nil {
+	if err := cmp.Or(identityErr, pinErr); err != nil {
 		return err
 	}
 	if err := f.openDatabase(); err != nil {
 		return err
 	}
-	if err := f.checkLogReadable(); err != nil || f.whole {
+	if err := f.checkLogReadable(); err != nil {
 		return err
 	}
-	return f.findIdentity()
+	if !f.whole {
+		if err := f.findIdentity(); err != nil {
+			return err
+		}
+	}
+	f.founding = storage.ReadFounding(f.dir, f.identity)
+	f.verdict = f.judge()
+	_, err := os.Lstat(f.path(storage.SocketName))
+	f.hasSocket = err == nil
+	return f.outage.err
 }
 
 // Close closes the folder and releases the view of a running process.
-func (f *Folder) Close() error {
-	if f.host != nil {
-		f.host.close()
-	}
-	if f.db == nil {
-		return nil
-	}
-	return f.db.Close()
-}
+func (f *Folder) Close() error { return f.now.close() }
 
 // Dir returns the path of the folder.
 func (f *Folder) Dir() string { return f.dir }
@@ -164,9 +176,10 @@ func (f *Folder) openDatabase() error {
 	if err != nil {
 		return errors.Join(err, db.Close())
 	}
-	reader := watchedFile{File: diskread.File{FS: vfs.OS{}, Path: path, Under: db}, outage: f.outage}
+	f.reader = watchedFile{File: diskread.File{FS: vfs.OS{}, Path: path, Under: db}, outage: f.outage}
 	f.db = db
-	f.file = pages.New(path, &throttledReader{ReaderAt: reader, running: f.Running, since: time.Now()}, info.Size())
+	f.diskBytes = system.DiskBytes(info)
+	f.file = pages.New(path, f.reader, info.Size())
 	if f.host != nil {
 		f.meta, f.hasMeta = f.host.meta, true
 		return nil
@@ -184,21 +197,6 @@ func (f *Folder) openDatabase() error {
 	}
 	f.meta, f.hasMeta = meta, err == nil
 	return nil
-}
-
-// Finding describes damage or, if Note is set, something harmless that is worth knowing.
-type Finding struct {
-	File   string `json:"file"`
-	Offset int64  `json:"offset"` // in bytes from the start of File; -1: the entire file
-	Detail string `json:"detail"`
-	Note   bool   `json:"note,omitempty"`
-}
-
-func (f Finding) String() string {
-	if f.Offset < 0 {
-		return fmt.Sprintf("%s: %s", f.File, f.Detail)
-	}
-	return fmt.Sprintf("%s at offset %d: %s", f.File, f.Offset, f.Detail)
 }
 
 // errIrregular is returned for a path that is not a regular file. Such a path

@@ -57,7 +57,7 @@ type Proposal struct {
 	Commands []Command `json:"commands"`
 }
 
-// Command is a command in a Proposal.
+// Command is a command in a value.
 type Command struct {
 	// Index is the position in the list as clients count it. It is nil if the command
 	// is not a value of the list, or if the stores do not show its position.
@@ -65,10 +65,17 @@ type Command struct {
 	Text  string  `json:"value"`           // if it is UTF-8
 	Bytes []byte  `json:"bytes,omitempty"` // otherwise
 	Part  bool    `json:"part,omitempty"`  // it is a part of a large command or value
+	// Note describes an entry of package engine: a time, a new term, a member's
+	// metadata, or the term in which the command in Text or Bytes is applied.
+	Note string `json:"note,omitempty"`
 }
 
 // Explain returns the votes of some stores of one cluster for an instance, and what follows from them.
 func Explain(folders []*Folder, i protocol.Instance) (Explanation, error) {
+	return summarizeAll(folders, func() (Explanation, error) { return explainInstance(folders, i) })
+}
+
+func explainInstance(folders []*Folder, i protocol.Instance) (Explanation, error) {
 	r, err := newReplay(folders, wholeLog, func(f *Folder) bool { return f.State().Saved.Applied < i })
 	if err != nil {
 		return Explanation{}, err
@@ -85,6 +92,10 @@ var ErrNoInstance = errors.New("instance unknown")
 // longer have them all, the value is matched with the remaining votes, and a note states that the
 // instance is not proven. For a trimmed value, the error is both ErrNoInstance and list.ErrTrimmed.
 func ExplainIndex(folders []*Folder, index uint64) (Explanation, error) {
+	return summarizeAll(folders, func() (Explanation, error) { return explainIndex(folders, index) })
+}
+
+func explainIndex(folders []*Folder, index uint64) (Explanation, error) {
 	r, err := newReplay(folders, wholeLog, func(*Folder) bool { return true })
 	if err != nil {
 		return Explanation{}, err

@@ -3,13 +3,11 @@ package inspect
 import (
 	"errors"
 	"fmt"
-	"os"
 	"sort"
 
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -61,7 +59,7 @@ func (f *Folder) Process() Process {
 		return ProcessRunning
 	case f.inUse():
 		return ProcessSilent
-	case f.hasSocket():
+	case f.hasSocket:
 		return ProcessKilled
 	case s.logDamaged: // a clean close before the damage is that of an earlier run
 		return ProcessAbsent
@@ -69,13 +67,6 @@ func (f *Folder) Process() Process {
 		return ProcessStopped
 	}
 	return ProcessUnclean
-}
-
-// hasSocket reports whether the folder has an inspect socket. A process that is
-// killed before its first record leaves the log as it was, but it leaves its socket.
-func (f *Folder) hasSocket() bool {
-	_, err := os.Lstat(f.path(storage.SocketName))
-	return err == nil
 }
 
 // Unknown returns the reasons why the node may have acknowledged or printed
@@ -92,8 +83,8 @@ func (f *Folder) Unknown() (reasons []string) {
 	switch {
 	case f.host != nil && f.host.applied > s.Decided():
 		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.host.applied, s.Decided()))
-	case f.host != nil, s.Restored.Log.Clean && !f.hasSocket():
-	case f.inUse() && f.lockHolderID != os.Getpid(): // a tool may have locked the folder itself
+	case f.host != nil, s.Restored.Log.Clean && !f.hasSocket:
+	case f.usedByOther():
 		reasons = append(reasons, "the process cannot be asked: what it has learned last may be missing")
 	case errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked):
 		reasons = append(reasons, "the host has not replayed its journal: the newest records may be missing")

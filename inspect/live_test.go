@@ -211,12 +211,12 @@ func TestANodeThatEndsWhileItIsLookedAtIsReadAsStopped(t *testing.T) {
 	s := startNode(t, dir, nil)
 	f := open(t, dir)
 	reads := 0
-	f.readConsistently(func() {
+	must(t, f.readWithState(func(*State) error {
 		if reads++; reads == 1 {
 			must(t, s.Stop())
 		}
-		f.readState()
-	})
+		return nil
+	}))
 	if reads != 2 || f.How() != "stopped" {
 		t.Errorf("it was read %d times, the last time as %s", reads, f.How())
 	}

@@ -1,16 +1,14 @@
 package inspect
 
 import (
-	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"paxos/internal/folder/skippable"
 	"paxos/protocol"
@@ -32,7 +30,7 @@ func (f *Folder) reportLog(err error) {
 	case f.ctx.Err() != nil: // not an error of the log
 	case located && !f.durable(position(c)): // a running process has not made it durable yet
 	case located:
-		f.report(Finding{File: c.File, Offset: c.Offset, Detail: c.Detail})
+		f.report(logFinding(c.File, c.Offset, c.Detail))
 	case errors.Is(err, fs.ErrNotExist):
 		f.report(Finding{File: f.logDir(), Offset: -1, Detail: "the log is missing"})
 	default:
@@ -61,12 +59,19 @@ func (f *Folder) checkLogReadable() error {
 
 // position returns the position of damage in the log.
 func position(x *wal.CorruptError) wal.Position {
-	name := strings.TrimSuffix(filepath.Base(x.File), filepath.Ext(x.File))
-	segment, err := strconv.ParseUint(name, 16, 64)
-	if err != nil {
-		return wal.Position{}
+	if segment := segmentOf(x.File); segment != 0 {
+		return wal.Position{Segment: segment, Offset: x.Offset}
 	}
-	return wal.Position{Segment: segment, Offset: x.Offset}
+	return wal.Position{}
+}
+
+// segmentOf returns the number of the segment at a path, or 0 for another file.
+func segmentOf(path string) uint64 {
+	segment, err := strconv.ParseUint(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), 16, 64)
+	if err != nil {
+		return 0
+	}
+	return segment
 }
 
 // LogEntry is an item in the log: a record, a marker, damage or unused space.
@@ -77,6 +82,8 @@ type LogEntry struct {
 	Record protocol.Record
 	// Identity is the identity in the first record of the log.
 	Identity storage.Identity
+
+	stamps *stamps // of its store
 }
 
 // Raw returns the bytes of the entry in the file, damaged
@@ -89,58 +96,113 @@ func (e *LogEntry) Raw() []byte {
 	defer file.Close()
 	buf := make([]byte, min(e.Bytes, 2<<20))
 	n, _ := file.ReadAt(buf, e.At.Offset)
+	if e.stamps != nil && e.stamps.identityChanged() { // the file may be that of another store
+		return nil
+	}
 	return buf[:n]
+}
+
+// end returns the position after the entry.
+func (e *LogEntry) end() wal.Position {
+	return wal.Position{Segment: e.At.Segment, Offset: e.At.Offset + e.Bytes}
+}
+
+// complete reports whether the entry is part of a complete batch. Its checksum
+// covers the log's id and its position, so no change of the files can produce it.
+func (e *LogEntry) complete() bool {
+	return e.Kind == wal.KindRecord || e.Kind == wal.KindCommit || e.Kind == wal.KindClose
 }
 
 // Log visits everything in the log from a position on, in order, including damage
 // and unused space. In the log of a running process, it visits only what is durable.
+// It reports a note for segments that the process drops meanwhile, and returns ErrChanged if the store is replaced.
 func (f *Folder) Log(from wal.Position, visit func(*LogEntry) error) error {
-	return f.eachEntry(from, func(e *LogEntry) error {
-		if !f.durable(e.At) {
-			return errEnough
+	for views := 0; views < maxViews; views++ {
+		v, err := f.current()
+		if err == nil && !v.hasSameStore(f.view) {
+			err = f.replacedError()
 		}
-		return visit(e)
-	})
+		if err != nil {
+			f.missed.log = true
+			return err
+		}
+		done := false
+		err = f.eachEntry(from, func(e *LogEntry) error {
+			// A process that has pinned no view may write faster than this reads.
+			added := f.host == nil && e.At.Segment > f.lastSegment()
+			if done = added || !f.durable(e.At) || !v.durable(e.At); done {
+				return errEnough
+			}
+			if !e.complete() && !v.holds(e.Kind == wal.KindDamaged && v.mayBeWritten(e.At.Segment)) {
+				return errEnough
+			}
+			if from = e.end(); e.Bytes > 0 {
+				views = 0
+			}
+			err := visit(e)
+			done = err != nil
+			return err
+		})
+		if done || v.holds(false) {
+			return err
+		}
+	}
+	f.missed.log = true
+	return f.keepsChangingError()
 }
 
-// logTries is the maximum number of attempts to read the log of a
-// running process, which may drop the segment that is being read.
+// logTries is the maximum number of attempts in a row to read
+// the log of a running process, which may drop the segment that is being read.
 const logTries = 10
 
 // eachEntry visits all entries of the log. It skips segments that a
 // running process drops meanwhile; their numbers are never reused.
 func (f *Folder) eachEntry(from wal.Position, visit func(*LogEntry) error) (err error) {
-	for range logTries {
-		last := wal.Position{}
+	var ended error // by visit
+	for tries := 0; tries < logTries; tries++ {
+		resumes := true
 		err = wal.Inspect(f.logOptions(), from, func(x wal.Found) error {
-			if err := f.ctx.Err(); err != nil {
-				return err
+			e := &LogEntry{Found: x, File: wal.SegmentPath(f.logDir(), x.At.Segment), stamps: &f.stamps}
+			if !e.complete() && isMissing(e.File) { // the file has been reused
+				return fs.ErrNotExist
 			}
-			last = x.At
-			e := &LogEntry{Found: x, File: wal.SegmentPath(f.logDir(), x.At.Segment)}
-			if x.Kind == wal.KindDamaged && f.dropped(e.File) {
-				return nil
+			if resumes {
+				f.noteDropped(from, e.At)
+				resumes = false
+			}
+			if from = e.end(); e.Bytes > 0 {
+				tries = 0
 			}
 			if x.Kind == wal.KindRecord || x.Kind == wal.KindTorn && x.Type != 0 {
 				e.decode()
 			}
-			return visit(e)
+			f.giveWay() // without a pause: the log does not wait for its readers
+			if ended = f.advance(e.Bytes); ended == nil {
+				ended = visit(e)
+			}
+			return ended
 		})
-		if !f.inUse() || !errors.Is(err, fs.ErrNotExist) {
-			return ignoreEnough(err)
-		}
-		if !last.IsZero() {
-			from = wal.Position{Segment: last.Segment + 1}
+		if ended != nil || !errors.Is(err, fs.ErrNotExist) {
+			break
 		}
 	}
-	return err
+	return ignoreEnough(err)
 }
 
-// dropped reports whether a running process has dropped a segment.
-func (f *Folder) dropped(path string) bool {
-	if !f.inUse() {
-		return false
+// noteDropped reports a gap if reading was to continue at one position, and
+// continues at another because the segment has been dropped since the first view.
+func (f *Folder) noteDropped(from, at wal.Position) {
+	if from.IsZero() && len(f.segments) > 0 && !f.reading { // a view keeps the segments that its own State needs
+		from.Segment = f.segments[0]
 	}
+	existed := from.Segment > f.lastSegment() || slices.Contains(f.segments, from.Segment)
+	if existed && at.Segment > from.Segment && isMissing(wal.SegmentPath(f.logDir(), from.Segment)) {
+		f.missed.log = true
+		f.note(fmt.Sprintf("the node has dropped its log from %s to %s before it was read", from, at))
+	}
+}
+
+func isMissing(path string) bool {
 	_, err := os.Stat(path)
 	return errors.Is(err, fs.ErrNotExist)
 }
@@ -175,55 +237,4 @@ func TypeName(typ uint8) string {
 		return "identity"
 	}
 	return fmt.Sprintf("type %d", typ)
-}
-
-// followEvery is the interval at which Follow checks for new records.
-const followEvery = 100 * time.Millisecond
-
-// Follow visits the records of the log from a position on, including those that are
-// written later, until ctx ends; it then returns nil. It visits a batch once its commit
-// frame exists: the batch is then complete, but only the node knows whether it is durable.
-func (f *Folder) Follow(ctx context.Context, from wal.Position, visit func(*LogEntry) error) error {
-	for {
-		next, err := f.newBatches(from, visit)
-		if ctx.Err() != nil {
-			return nil
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		from = next
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(followEvery):
-		}
-	}
-}
-
-// newBatches visits the complete batches from a position on, and returns the end of the last one.
-func (f *Folder) newBatches(from wal.Position, visit func(*LogEntry) error) (wal.Position, error) {
-	var batch []*LogEntry
-	err := f.eachEntry(from, func(e *LogEntry) error {
-		switch e.Kind {
-		case wal.KindDamaged:
-			return errEnough // being written, or damage that Verify reports
-		case wal.KindUnused, wal.KindTorn:
-			return nil
-		}
-		e.Payload = bytes.Clone(e.Payload)
-		batch = append(batch, e)
-		if e.Kind == wal.KindRecord {
-			return nil
-		}
-		for _, e := range batch {
-			if err := visit(e); err != nil {
-				return err
-			}
-		}
-		batch = batch[:0]
-		from = wal.Position{Segment: e.At.Segment, Offset: e.At.Offset + e.Bytes}
-		return nil
-	})
-	return from, err
 }

@@ -121,7 +121,7 @@ func (f *Folder) valuesOfChunk(chunk uint64) (values []placed) {
 	checkpoint := f.State().List
 	first := checkpoint.View().ValuesBefore(chunk)
 	end := min((chunk+1)*protocol.ChunkEntries, checkpoint.Length())
-	_ = f.EntriesWithParts(chunk*protocol.ChunkEntries, func(e list.Entry) error { // Err has any other error than the one below
+	_ = f.EntriesWithParts(chunk*protocol.ChunkEntries, func(e list.Entry) error { // Folder.missed or Err records any other error than the one below
 		if e.Index < end && !e.Fragment() {
 			values = append(values, placed{entry: e.Index, index: first + uint64(len(values)), payload: bytes.Clone(e.Payload)})
 		}

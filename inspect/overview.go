@@ -17,7 +17,7 @@ type Overview struct {
 	First    uint64    // the values below it are trimmed
 	Last     []Command // the last values that these stores keep; Text is escaped and shortened
 	InFlight []Flight  // in ascending order
-	Caveats  []string  // why more may be decided, other than damage; for people
+	Caveats  []string  // why more may be decided or differ, other than damage; for people
 }
 
 // Flight is a range of instances with one verdict that have votes, and that no store has applied.
@@ -29,25 +29,35 @@ type Flight struct {
 
 // Summarize returns an overview of some stores. It compares them as Diff does, and searches
 // the logs for votes only from their checkpoints on.
-func Summarize(folders []*Folder) (o Overview, err error) {
-	if o.Difference, err = Diff(folders); err != nil || o.Result == DoNotAgree {
-		return o, err
+func Summarize(folders []*Folder) (Overview, error) {
+	return summarize(folders, func() (Overview, error) { return overview(folders) })
+}
+
+func overview(folders []*Folder) (o Overview, err error) {
+	// The votes come first, because a running node drops its log while the lists are compared.
+	r, replayErr := newReplay(folders, sinceCheckpoint, func(*Folder) bool { return true })
+	if replayErr == nil {
+		o.readList(r)
+		o.readFlights(r)
 	}
-	r, err := newReplay(folders, sinceCheckpoint, func(*Folder) bool { return true })
-	if err != nil {
-		return o, err
+	if o.Difference, err = diff(folders); err != nil || o.Result == DoNotAgree {
+		return Overview{Difference: o.Difference}, err
 	}
-	o.readList(r)
-	o.readFlights(r)
+	if replayErr != nil {
+		return o, replayErr
+	}
 	if absent := slices.DeleteFunc(r.voters(r.list.Applied()+1), r.hasVoter); len(absent) > 0 {
 		o.Caveats = append(o.Caveats, fmt.Sprintf("the votes of %s were not read, so more may be decided", names(absent)))
 	}
 	for _, f := range folders {
-		if len(f.damage) > 0 { // reading the last values may have found more
-			o.Result = AgreeSoFar
+		for _, text := range f.uncompared() {
+			o.Caveats = append(o.Caveats, f.dir+": "+text)
 		}
 		if f.unreachable != "" {
 			o.Caveats = append(o.Caveats, f.dir+": "+f.How())
+		}
+		if f.missed.log {
+			o.Caveats = append(o.Caveats, f.dir+": the store changed before its log was read, so only its last vote for each instance was counted")
 		}
 		for _, x := range f.marks() {
 			o.Caveats = append(o.Caveats, x.String())
@@ -94,12 +104,16 @@ func (f *Folder) lastValues() (values []placed) {
 	if known == nil {
 		return nil
 	}
-	_ = f.EntriesWithParts(known.Length()-min(known.Length(), protocol.ChunkEntries), func(e list.Entry) error { // damage is reported
+	keep := func(e list.Entry) error {
 		if !e.Fragment() {
 			values = lastShown(append(values, placed{payload: slices.Clone(e.Payload), part: e.Part}))
 		}
 		return nil
-	})
+	}
+	from := known.Length() - min(known.Length(), protocol.ChunkEntries)
+	if f.EntriesWithParts(from, keep) != nil { // damage is reported, so the store has changed
+		_ = f.entriesInMemory(from, keep)
+	}
 	// Fragments take no index, so the indexes are counted back from the end. Damage
 	// cannot shift them: only the first of these entries are in a stored chunk.
 	for n := range values {

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
@@ -56,6 +57,12 @@ func (p *preview) String() string {
 // shorten returns at most width printable characters of an entry. JSON delimits itself; all else is quoted.
 func shorten(e list.Entry, width int) string {
 	switch {
+	case notes.Is(e):
+		note, command := notes.Describe(e)
+		if command == nil {
+			return "(" + note + ")"
+		}
+		return "(" + note + ") " + shorten(list.Entry{Payload: command}, width)
 	case e.Part:
 		return "(part of a large value)"
 	case large.IsReference(e.Payload):

@@ -11,7 +11,7 @@ import (
 // Remedy returns the steps that repair the store if it is damaged, as lines for people.
 func (f *Folder) Remedy() []string {
 	var first string
-	switch verdict := f.verdict(); {
+	switch verdict := f.latestVerdict(); {
 	case verdict.State == datadir.Diverged, verdict.State == datadir.Outdated:
 		first = "keep the folder, and replace its store:"
 	case !verdict.Fit():

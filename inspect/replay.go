@@ -6,7 +6,6 @@ import (
 	"errors"
 	"iter"
 	"slices"
-	"unicode/utf8"
 
 	"paxos/internal/core/large"
 	"paxos/list"
@@ -39,6 +38,9 @@ type placed struct {
 
 // newReplay reads the stores, and begins as restart does.
 func newReplay(folders []*Folder, from logStart, earlyEnough func(*Folder) bool) (*replay, error) {
+	for _, f := range folders {
+		f.State() // before anything slow, so that the states are of nearly one time
+	}
 	var d Difference
 	if d.foreign(folders); len(d.Foreign) > 0 {
 		return nil, errors.New(d.Foreign[0] + "; name the stores of one cluster")
@@ -158,7 +160,7 @@ func (r *replay) appended(i protocol.Instance) []placed {
 func (r *replay) inList(values []placed) bool {
 	return len(values) > 0 && slices.ContainsFunc(r.folders, func(f *Folder) bool {
 		rest := values
-		_ = f.EntriesWithParts(rest[0].entry, func(e list.Entry) error { // the only error is the one below
+		_ = f.EntriesWithParts(rest[0].entry, func(e list.Entry) error { // Folder.missed or Err records any other error than the one below
 			if e.Index == rest[0].entry && bytes.Equal(e.Payload, rest[0].payload) {
 				rest = rest[1:]
 			}
@@ -241,12 +243,9 @@ func (r *replay) commands(v protocol.Value, appended []placed, matched *origin, 
 			indexes[uint64(matched.seq)] = &matched.index
 		}
 		for e := range list.WithParts(uint64(run.First), run.Block) {
-			c := Command{Index: indexes[e.Index], Part: e.Part || large.IsReference(e.Payload)}
-			if utf8.Valid(e.Payload) {
-				c.Text = string(e.Payload)
-			} else {
-				c.Bytes = e.Payload
-			}
+			c := CommandOf(e)
+			c.Index = indexes[e.Index]
+			c.Part = c.Part || large.IsReference(e.Payload)
 			commands = append(commands, c)
 		}
 	}

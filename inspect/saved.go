@@ -11,44 +11,51 @@ import (
 	"paxos/storage/kv/pages"
 )
 
-// OpenSaved is storage.OpenSaved for this folder, but also works while the node is Running. The checkpoint is not
-// older than that of an earlier call of State. The folder must stay open until the result is closed.
-func (f *Folder) OpenSaved() (*storage.Saved, error) {
-	if err := f.Err(); err != nil {
-		return nil, err
+// OpenSaved is storage.OpenSaved for this folder, but takes no lock, and also works while the node runs. Afterwards,
+// State is that of the same checkpoint. The folder must stay open until the result is closed. If the
+// store changes meanwhile, the errors of the result's chunks and pieces are those of Chunks.
+func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
+	err = f.readWithState(func(*State) (err error) {
+		if f.verdict.Interrupted() { // the files may be those of two stores
+			return f.verdict.Err
+		}
+		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.usedByOther()})
+		return err
+	})
+	if err = cmp.Or(f.Err(), err); err != nil {
+		return nil, err // saved holds no resource of its own
 	}
-	o := storage.Options{Dir: f.dir, Pinned: f.Running()}
-	if o.Pinned {
-		o.OpenDB = func(string, bool) (kv.DB, error) { return pinnedDB{f}, nil }
-	}
-	return storage.OpenSaved(o)
+	return saved, nil
 }
 
-var errReadOnly = errors.New("the store of a running process is read-only")
+// openDB is a kv.Opener for the folder's database.
+func (f *Folder) openDB(path string, _ bool) (kv.DB, error) {
+	switch {
+	case !f.reading, f.Running() && f.hasMeta: // it is opened again after damage, or its process has checked it
+		return pinnedDB{f}, nil
+	case f.reader != nil: // a repair must not call a store usable that a start would refuse
+		return pinnedDB{f}, kv.CheckPages(path, f.reader, f.file.Size())
+	case isMissing(path):
+		return nil, kv.ErrAbsent
+	}
+	return nil, fmt.Errorf("%w: %s is %w", kv.ErrCorrupt, path, errIrregular)
+}
 
-// pinnedDB is the database in the view that a running process has pinned.
+var errReadOnly = errors.New("an inspected store is read-only")
+
+// pinnedDB is the database in the folder's views.
 type pinnedDB struct{ folder *Folder }
 
-// View takes a new view if the process has released the old one. Chunks and pieces of images never change, so
-// they fit a head from an earlier view, unless they were dropped.
+// View implements kv.DB. Chunks and pieces of images never change, so
+// those of a later view fit the head of the first one, unless they were dropped.
 func (d pinnedDB) View(read func(kv.Tx) error) error {
 	f := d.folder
-	for range pinTries {
+	return f.read(func() error {
 		tx := &pinnedTx{folder: f}
-		restore := f.redirect(tx.report)
+		defer f.redirect(tx.report)()
 		err := read(tx)
-		restore()
-		if tx.damage != nil {
-			err = cmp.Or(f.outage.err, tx.damage)
-		}
-		if f.host == nil || f.host.holds() {
-			return err
-		}
-		if err := f.repin(); err != nil {
-			return err
-		}
-	}
-	return errors.New("the running process released its view on each attempt; try again, or stop it")
+		return cmp.Or(f.outage.err, tx.damage, tx.gone, err)
+	})
 }
 
 func (pinnedDB) Update(func(kv.Tx) error) error { return errReadOnly }
@@ -59,6 +66,7 @@ func (pinnedDB) Close() error                   { return nil }
 type pinnedTx struct {
 	folder *Folder
 	damage error // the first that was found
+	gone   error // why a later view does not have what the first one had
 }
 
 func (tx *pinnedTx) report(x Finding) {
@@ -68,12 +76,27 @@ func (tx *pinnedTx) report(x Finding) {
 }
 
 func (tx *pinnedTx) Get(b kv.Bucket, key []byte) (value []byte) {
+	f := tx.folder
+	if n, err := storage.DecodeNumberKey(key); err == nil && b == storage.BucketChunks {
+		tx.gone = cmp.Or(tx.gone, f.checkChunk(n))
+	}
+	before := tx.damage
+	larger := 0                                            // keys; a damaged one may stand before the wanted key
 	_ = tx.elements(b, key, func(e *pages.Element) error { // the only error is the one below
 		if bytes.Equal(e.Key, key) {
 			value = tx.value(b, e)
+		} else if larger++; larger == 1 {
+			return nil
 		}
 		return errEnough
 	})
+	if value != nil { // its checksum covers the key, so damage to its neighbors does not matter
+		tx.damage = before
+	}
+	// Two stores may have different images with the same generation.
+	if b == storage.BucketImages && f.now != f.view && (value == nil || !f.now.hasSameStore(f.view)) {
+		tx.gone = fmt.Errorf("%s: %w: its image was replaced", f.dir, ErrChanged)
+	}
 	return value
 }
 
@@ -82,7 +105,11 @@ func (tx *pinnedTx) Each(b kv.Bucket, from []byte, do func(key, value []byte) er
 }
 
 func (tx *pinnedTx) Keys(b kv.Bucket, from []byte, do func(key []byte) error) error {
-	return tx.elements(b, from, func(e *pages.Element) error { return do(bytes.Clone(e.Key)) })
+	w, tree, found := tx.folder.bucket(b)
+	if !found {
+		return nil
+	}
+	return w.Each(tree, from, func(e *pages.Element) error { return do(bytes.Clone(e.Key)) }) // a large value is not entered
 }
 
 func (*pinnedTx) Put(kv.Bucket, []byte, []byte) error { return errReadOnly }

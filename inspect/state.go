@@ -39,7 +39,7 @@ type places struct{ state, images int64 }
 // State returns the state of the store, which it reads once. It never returns nil; see Err.
 func (f *Folder) State() *State {
 	if f.state == nil {
-		f.readConsistently(func() { f.state = f.readState() })
+		_ = f.readWithState(func(*State) error { return nil }) // Err returns it
 	}
 	return f.state
 }
@@ -172,7 +172,7 @@ func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 			return nil
 		}
 		if err := replay.Record(at, typ, payload); err != nil {
-			f.report(Finding{File: wal.SegmentPath(f.logDir(), at.Segment), Offset: at.Offset, Detail: err.Error()})
+			f.report(logFinding(wal.SegmentPath(f.logDir(), at.Segment), at.Offset, err.Error()))
 		}
 		return f.ctx.Err()
 	})

@@ -53,14 +53,19 @@ func (s *sizes) distribution(name, unit string) Distribution {
 }
 
 // Stats reads the complete store and returns its sizes.
-func (f *Folder) Stats() (Stats, error) {
-	state := f.State()
-	st := Stats{Log: f.logSummary(state), Database: f.databaseSummary(), HeadBytes: state.Saved.HeadBytes}
-	if err := f.logStats(&st); err != nil {
-		return st, err
+func (f *Folder) Stats() (Stats, error) { return summarizeAll([]*Folder{f}, f.stats) }
+
+func (f *Folder) stats() (st Stats, err error) {
+	err = f.readWithState(func(state *State) error {
+		st = Stats{Log: f.logSummary(state), Database: f.databaseSummary(), HeadBytes: state.Saved.HeadBytes}
+		return f.pageStats(&st)
+	})
+	if err == nil {
+		err = f.logStats(&st)
 	}
-	f.pageStats(&st)
-	err := f.listStats(&st)
+	if err == nil {
+		err = f.listStats(&st)
+	}
 	st.Damaged = f.damage
 	return st, err
 }
@@ -90,20 +95,24 @@ func (f *Folder) logStats(st *Stats) error {
 }
 
 // pageStats counts the pages and the bytes in use.
-func (f *Folder) pageStats(st *Stats) {
+func (f *Folder) pageStats(st *Stats) error {
 	if !f.hasMeta {
-		return
+		return nil
 	}
 	w := f.walk()
 	w.Data = func(_, n int64) { st.BytesUsed += n }
-	_ = w.Each(w.Root(), nil, func(e *pages.Element) error {
+	err := w.Each(w.Root(), nil, func(e *pages.Element) error {
 		if tree, ok := f.tree(e); ok {
-			return w.Values(tree, nil, func(*pages.Element) error { return nil })
+			return w.Values(tree, nil, func(*pages.Element) error { return f.advanceSlowly(0) })
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
 	w.Rest()
 	st.UsedPages, st.FreePages, st.Depth = w.Stats.Branches+w.Stats.Leaves+w.Stats.Freelist+2, w.Stats.Free, w.Stats.Depth
+	return nil
 }
 
 func (f *Folder) listStats(st *Stats) error {

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
@@ -143,15 +142,10 @@ func (f *Folder) logSummary(s *State) LogSummary {
 }
 
 func (f *Folder) databaseSummary() DatabaseSummary {
-	var sum DatabaseSummary
 	if !f.hasMeta {
-		return sum
+		return DatabaseSummary{}
 	}
-	if info, err := f.db.Stat(); err == nil {
-		sum.DiskBytes = system.DiskBytes(info)
-	}
-	sum.Pages, sum.Transaction = f.meta.Pages, f.meta.Transaction
-	return sum
+	return DatabaseSummary{DiskBytes: f.diskBytes, Pages: f.meta.Pages, Transaction: f.meta.Transaction}
 }
 
 // Ballot is a ballot whose incarnation is hexadecimal in JSON,

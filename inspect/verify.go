@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"paxos/internal/folder/datadir"
@@ -58,32 +57,32 @@ type verifier struct {
 // Verify checks everything in the folder: the identity; every page, key and value
 // of the database; every chunk of the list; the votes and the head against the
 // counts in the state record; every frame of the log. It calls report for damage
-// and for notes. The error is that of ctx, or Err; a bad block is a finding.
+// and for notes. It needs one view for all of that, and starts again if the view ends.
+// The error is that of ctx, or Err; a bad block is a finding.
 func (f *Folder) Verify(ctx context.Context, report func(Finding)) (Summary, error) {
 	v := &verifier{Folder: f, ctx: ctx, emit: report, seen: map[Finding]bool{}}
 	defer f.redirect(v.found)()
-	var err error
-	f.readConsistently(func() { err = v.all() })
-	return v.sum, cmp.Or(err, f.Err())
+	f.state = nil // reading it reports findings
+	err := f.readWithState(v.all)
+	return v.sum, cmp.Or(f.Err(), err)
 }
 
 // all makes one pass and reports to the folder's report.
-func (v *verifier) all() error {
-	v.sum = Summary{}
-	v.state = v.readState()
-	v.log(v.state)
-	v.list(v.state)
-	err := v.database(v.state)
+func (v *verifier) all(s *State) error {
+	v.sum = Summary{Damaged: v.sum.Damaged, Notes: v.sum.Notes} // the findings of an earlier pass were real
+	v.log(s)
+	v.list(s)
+	err := v.database(s)
 	v.leftovers()
 	return err
 }
 
-// found reports one finding for each cause. It is called only for findings that readConsistently has confirmed.
+// found reports one finding for each cause.
 func (v *verifier) found(x Finding) {
 	cause := v.cause(x)
 	asDamage := cause
 	asDamage.Note = false // a place that is damaged is not also harmless
-	if v.seen[cause] || v.seen[asDamage] || len(v.seen) >= maxFindings || v.ctx.Err() != nil || v.outage.err != nil {
+	if v.seen[cause] || v.seen[asDamage] || len(v.seen) >= maxFindings || v.ctx.Err() != nil || !v.counts(x) {
 		return
 	}
 	v.seen[cause] = true
@@ -98,32 +97,21 @@ func (v *verifier) found(x Finding) {
 	v.emit(x)
 }
 
-// segmentName matches the name of a log segment.
-var segmentName = regexp.MustCompile(`[0-9a-f]{16}\.wal`)
-
-// cause returns what all findings about one damage have in common. The replay and the scan describe a place in the log
-// in different words, and a segment that is cut or missing takes along every value of the database that refers to it.
+// cause returns what all findings about one damage have in common.
 func (v *verifier) cause(x Finding) Finding {
-	if whole := (Finding{File: x.File}); v.seen[whole] || strings.Contains(x.Detail, databaseCut) { // the rest of a cut file follows from that
+	whole := Finding{File: x.File}
+	switch {
+	case x.kind == kindCut, v.seen[whole]: // the rest of a cut file follows from that
 		return whole
-	}
-	if segmentName.MatchString(filepath.Base(x.File)) {
+	case x.kind == kindLog: // the replay and the scan describe a place in different words
 		return Finding{File: x.File, Offset: max(x.Offset, 0), Note: x.Note}
-	}
-	if name := segmentName.FindString(x.Detail); name != "" {
-		path := filepath.Join(v.logDir(), name)
-		if _, err := os.Stat(path); err != nil || v.seen[Finding{File: path}] || v.seen[Finding{File: path, Note: true}] {
-			return Finding{File: path}
+	case x.kind == kindReference: // a segment that is cut or missing takes along every value that refers to it
+		if segment := (Finding{File: x.segment}); isMissing(x.segment) || v.seen[segment] || v.seen[Finding{File: x.segment, Note: true}] {
+			return segment
 		}
 	}
 	return x
 }
-
-// How wal.Inspect describes a gap between segments, and pages.Walk a database that is too short.
-const (
-	missingBefore = "the segment before this one is missing"
-	databaseCut   = "the file is cut"
-)
 
 // log reads every frame of the log, including those before the checkpoint's
 // position. Problems that affect recovery are reported by readState.
@@ -147,17 +135,17 @@ func (v *verifier) log(s *State) {
 			v.sum.LogBatches++
 		}
 		undecodable := (e.Kind == wal.KindRecord || e.Kind == wal.KindTorn) && e.Detail != ""
-		if e.Detail == missingBefore { // name the file that the replay names
+		if e.Gap { // name the file that the replay names
 			e.At.Segment--
 			e.File = wal.SegmentPath(v.logDir(), e.At.Segment)
 			e.Detail = "the segment is missing"
 		}
-		switch {
-		case !undecodable && e.Kind != wal.KindDamaged:
-		case e.At.Less(s.Saved.Covers): // it stays after a repair, until its segment is dropped
-			v.report(Finding{File: e.File, Offset: e.At.Offset, Note: true, Detail: e.Detail + "; before the checkpoint, so it matters only if a chunk or the head is reported, too"})
-		default:
-			v.report(Finding{File: e.File, Offset: e.At.Offset, Detail: e.Detail})
+		if undecodable || e.Kind == wal.KindDamaged {
+			x := logFinding(e.File, e.At.Offset, e.Detail)
+			if x.Note = e.At.Less(s.Saved.Covers); x.Note { // it stays after a repair, until its segment is dropped
+				x.Detail += "; before the checkpoint, so it matters only if a chunk or the head is reported, too"
+			}
+			v.report(x)
 		}
 		return v.ctx.Err()
 	})
@@ -257,7 +245,7 @@ func (v *verifier) inLog(w *pages.Walk, tree pages.Tree) error {
 		path := wal.SegmentPath(v.logDir(), segment)
 		if _, err := os.Stat(path); err != nil && !missing[segment] {
 			missing[segment] = true
-			v.report(Finding{File: path, Offset: -1, Detail: fmt.Sprintf("chunk %x of the list is stored in it: %v", e.Key, err)})
+			v.report(logFinding(path, -1, fmt.Sprintf("chunk %x of the list is stored in it: %v", e.Key, err)))
 		}
 		return v.ctx.Err()
 	})
@@ -287,13 +275,21 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 	return err
 }
 
-func (f *Folder) verdict() datadir.Verdict {
+func (f *Folder) judge() datadir.Verdict {
 	return datadir.Judge(regularFiles{}, f.dir, f.identity.Store)
+}
+
+// latestVerdict includes a mark that the node has set since the view, but not a repair that has begun since.
+func (f *Folder) latestVerdict() datadir.Verdict {
+	if verdict := f.judge(); !verdict.Interrupted() {
+		return verdict
+	}
+	return f.verdict
 }
 
 // marks returns the verdict on the folder, and the other signs that its store may lack votes.
 func (f *Folder) marks() (found []Finding) {
-	if verdict := f.verdict(); verdict.Err != nil {
+	if verdict := f.latestVerdict(); verdict.Err != nil {
 		f.outage.note(verdict.Err)
 		found = append(found, Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: verdict.Err.Error()})
 	}

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -23,7 +24,7 @@ func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
 		job := <-d.idle
 		if job.err != nil {
 			v.outage.note(job.err)
-			v.reportValue(&job.element, "chunk %d: %v", job.number, job.err)
+			v.reportValue(&job.element, "chunk %d: %w", job.number, job.err)
 		}
 		return job
 	}
@@ -45,8 +46,10 @@ func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
 		due = n + 1
 		v.sum.Chunks++
 		v.sum.Entries += protocol.ChunkEntries
-		d.start(nextJob(), e, n)
-		return v.ctx.Err()
+		job := nextJob()
+		checked := job.bytes
+		d.start(job, e, n)
+		return cmp.Or(v.ctx.Err(), v.advanceSlowly(int64(checked)))
 	})
 	for range cap(d.idle) {
 		nextJob()
@@ -80,6 +83,7 @@ type chunkJob struct {
 	element     pages.Element
 	number      uint64
 	sealed, raw []byte
+	bytes       int   // of the chunk, including its part in the log
 	err         error // the result
 }
 
@@ -114,6 +118,7 @@ func (d *chunkDecoder) check(job *chunkJob, sealed []byte) error {
 	if err != nil {
 		return err
 	}
+	job.bytes = len(data)
 	info, err := list.PeekChunk(data)
 	if err != nil {
 		return err

@@ -33,16 +33,19 @@ func (f *Folder) Votes(visit func(Vote) error) error {
 // VotesFor visits every vote for an instance that is still in the
 // store: first that of the checkpoint, then those in the log, in order.
 func (f *Folder) VotesFor(i protocol.Instance, visit func(Vote) error) error {
-	err := f.values(storage.BucketVotes, storage.NumberKey(uint64(i)), func(v stored) error {
-		vote, err := decodeVote(v)
-		if err != nil {
-			return nil // State reports it
-		}
-		if vote.Instance != i {
+	var saved *protocol.Vote
+	err := f.read(func() error {
+		saved = nil
+		return f.values(storage.BucketVotes, storage.NumberKey(uint64(i)), func(v stored) error {
+			if vote, err := decodeVote(v); err == nil && vote.Instance == i { // State reports an error
+				saved = &vote
+			}
 			return errEnough
-		}
-		return visit(Vote{Vote: vote, In: "checkpoint"})
+		})
 	})
+	if err == nil && saved != nil {
+		err = visit(Vote{Vote: *saved, In: "checkpoint"})
+	}
 	if err != nil {
 		return err
 	}
