@@ -25,7 +25,7 @@ var (
 )
 
 // Founding returns the founding that the store belongs to, or 0 if it is unknown.
-func (s *Stopped) Founding() protocol.FoundingID { return storage.ReadFounding(s.dir, s.Identity()) }
+func (s *Stopped) Founding() protocol.FoundingID { return s.founding }
 
 func (s *backupSource) Founding() protocol.FoundingID {
 	if s == nil { // in a fetchedSource before Prepare

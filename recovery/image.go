@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/inspect"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -151,7 +150,7 @@ func (s *Stopped) readImage(image storage.Image) error {
 	for n := range image.Pieces {
 		piece, err := s.piece(image, n)
 		if errors.Is(err, storage.ErrCorrupt) { // add the file and offset, if they can be found
-			if at := s.find(func(f *inspect.Folder) (inspect.Finding, error) { return f.Piece(image.Generation, n) }); at.File != "" {
+			if at, _ := s.folder.Piece(image.Generation, n); at.File != "" {
 				return fmt.Errorf("%w (%s)", err, at)
 			}
 		}

@@ -92,14 +92,10 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 
 // readLog visits everything in the log from a position on, including damage.
 func (s *Stopped) readLog(from wal.Position, visit func(*inspect.LogEntry) error) error {
-	folder, err := inspect.Open(s.dir, inspect.Options{})
-	if err != nil {
+	if err := s.folder.Log(from, visit); !errors.Is(err, errEnough) {
 		return err
 	}
-	if err = folder.Log(from, visit); errors.Is(err, errEnough) {
-		err = nil
-	}
-	return errors.Join(err, folder.Close())
+	return nil
 }
 
 // errEnough ends the reading of a log or a list.

@@ -12,19 +12,19 @@ import (
 	"paxos/vfs"
 )
 
-// OpenStopped opens the list of a store as a Source. If a process runs on the store, the
-// list is that of this moment. A caller that needs the store to stay as it is must hold its lock.
+// OpenStopped opens the list of a store as a Source. It takes no lock and writes nothing. The list is that of this
+// moment. If a process trims it or replaces the store meanwhile, reading fails with list.ErrTrimmed or
+// inspect.ErrChanged. A caller that needs the store to stay as it is must hold its lock.
 func OpenStopped(dir string) (*Stopped, error) {
 	folder, err := inspect.Open(dir, inspect.Options{})
 	if err != nil {
 		return nil, err
 	}
-	id, _ := folder.Identity() // without it, OpenSaved fails
-	verdict := datadir.Judge(vfs.OS{}, dir, id.Store)
-	if verdict.Interrupted() {
-		return nil, errors.Join(verdict.Err, folder.Close())
+	saved, err := folder.OpenSaved()
+	if err != nil {
+		return nil, errors.Join(err, folder.Close())
 	}
-	// The state comes first, so that the checkpoint has all chunks that it needs.
+	verdict := datadir.Judge(vfs.OS{}, dir, saved.Identity().Store)
 	state := folder.State()
 	unknown := folder.Unknown()
 	if !verdict.Fit() { // it is read all the same: it may have the only copy of a value
@@ -33,11 +33,8 @@ func OpenStopped(dir string) (*Stopped, error) {
 	if damage := folder.Damage(); len(damage) > 0 {
 		unknown = append(unknown, fmt.Sprintf("the store is damaged, so later decisions and votes may be lost: %s", damage[0]))
 	}
-	saved, err := folder.OpenSaved()
-	if err != nil {
-		return nil, errors.Join(err, folder.Close())
-	}
 	s := &Stopped{Saved: saved, folder: folder, verdict: verdict, unknown: unknown, dir: dir, images: saved.Images()}
+	s.founding = storage.ReadFounding(dir, saved.Identity())
 	if known := state.Known; known != state.List && known.Applied() > saved.Applied() {
 		s.learned = &learnedList{applied: known.Applied(), head: known.AppendHead(nil), view: known.View()}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"paxos/inspect"
 	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/list"
@@ -22,14 +23,15 @@ import (
 // Stopped is the list that a store knows to be decided: its checkpoint, and the decisions in its log.
 type Stopped struct {
 	*storage.Saved
-	folder  *inspect.Folder
-	verdict datadir.Verdict
-	unknown []string
-	learned *learnedList // nil: the log adds nothing to the checkpoint
-	dir     string
-	length  uint64
-	front   list.Front
-	raw     []byte
+	folder   *inspect.Folder
+	verdict  datadir.Verdict
+	founding protocol.FoundingID
+	unknown  []string
+	learned  *learnedList // nil: the log adds nothing to the checkpoint
+	dir      string
+	length   uint64
+	front    list.Front
+	raw      []byte
 
 	images       storage.Images // usable images
 	intactCopies []*Stopped     // other stores of the same list, whose chunks replace damaged ones
@@ -207,7 +209,7 @@ func (s *Stopped) chunkDamage(n uint64, damage error) error {
 }
 
 func (s *Stopped) locatedChunk(n uint64, damage error) error {
-	at := s.find(func(f *inspect.Folder) (inspect.Finding, error) { return f.DamagedChunk(n) })
+	at, _ := s.folder.DamagedChunk(n) // the caller has an error of its own
 	if at.File == "" {
 		return damage
 	}
@@ -231,8 +233,12 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 	})
 	visit := func(index uint64, e list.Entry) error {
 		if e.Part {
-			return fmt.Errorf("%w: %s: entry %d is a part of a large command of a program (docs/reference/engine.md, Large commands), and only that program can read it; query a node of the program, or copy the store with paxos backup",
-				storage.ErrForeign, s.dir, e.Index)
+			what := "a part of a large command of a program (docs/reference/engine.md, Large commands)"
+			if notes.Is(e) {
+				what = fmt.Sprintf("a note of a program's engine (%s)", inspect.CommandOf(e).Note)
+			}
+			return fmt.Errorf("%w: %s: entry %d is %s, and only that program can read it; query a node of the program, or copy the store with paxos backup",
+				storage.ErrForeign, s.dir, e.Index, what)
 		}
 		if s.Role() != protocol.RoleServer || !isReference(e.Payload) { // a line may look like a reference
 			return each(index, e.Payload)
@@ -264,15 +270,6 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 			from = next
 		}
 	}
-}
-
-// find looks for damage in the store's files. It returns the zero Finding if it finds none.
-func (s *Stopped) find(look func(*inspect.Folder) (inspect.Finding, error)) (at inspect.Finding) {
-	if folder, err := inspect.Open(s.dir, inspect.Options{}); err == nil {
-		at, _ = look(folder) // the caller has an error of its own
-		_ = folder.Close()
-	}
-	return at
 }
 
 // Whose returns the identity of the store in a folder. It comes from the file "identity" or,

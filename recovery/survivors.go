@@ -102,7 +102,9 @@ func (s *Survivors) readAll(p *Plan) error {
 func (s *Survivors) selectList() error {
 	s.best = s.latest
 	for i, store := range s.stores {
-		if best := s.stores[s.best]; cmp.Or(cmp.Compare(store.trust(), best.trust()), cmp.Compare(store.Applied(), best.Applied())) > 0 {
+		best := s.stores[s.best]
+		order := cmp.Or(cmp.Compare(store.trust(), best.trust()), cmp.Compare(store.Applied(), best.Applied()))
+		if order > 0 || order == 0 && s.Folders[s.best].unwritable != nil { // its folder gets the new store
 			s.best = i
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"paxos/internal/folder/datadir"
@@ -21,6 +22,8 @@ import (
 type Folder struct {
 	dir  string
 	lock *rebuilds.Folder // nil while the folder is missing, because reading must not create it
+
+	unwritable error // why TakeSource has opened the lock read-only; nil: it has not
 }
 
 // Take locks a folder. A missing folder is created only when something is put into it. The error
@@ -38,10 +41,22 @@ func Take(dir string) (*Folder, error) {
 	return f, err
 }
 
+// TakeSource is Take for a folder that may only be read, such as one on a read-only volume.
+// Its lock is exclusive all the same. A plan that would change such a folder fails.
+func TakeSource(dir string) (*Folder, error) {
+	f, err := Take(dir)
+	if f == nil || !errors.Is(err, syscall.EROFS) && !errors.Is(err, fs.ErrPermission) {
+		return f, err
+	}
+	f.unwritable = fmt.Errorf("a new store cannot be installed in %s; copy the folder to a writable place, and name the copy instead: %w", f.dir, err)
+	f.lock, err = rebuilds.LockReadOnly(f.dir)
+	return f, err
+}
+
 // ensure creates and locks the folder if it was missing.
 func (f *Folder) ensure() (err error) {
 	if f.lock != nil {
-		return nil
+		return f.unwritable
 	}
 	if f.lock, err = rebuilds.Lock(f.dir); err == nil && datadir.HasStore(f.dir) {
 		return fmt.Errorf("%w: %s was missing, but contains a store now; check it, and run the command again", storage.ErrForeign, f.dir)
@@ -131,6 +146,9 @@ func (f *Folder) Holds() (names []string, err error) {
 
 // planInstall adds to p what Swap does with the folder.
 func (f *Folder) planInstall(p *Plan) error {
+	if f.unwritable != nil {
+		return f.unwritable
+	}
 	names, err := f.Holds()
 	if err != nil {
 		return fmt.Errorf("read folder %s: %w", f.dir, err)

@@ -10,10 +10,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -38,16 +40,36 @@ func Lock(dir string) (f *Folder, err error) {
 	if err == nil {
 		f.Closer, err = vfs.OS{}.Lock(f.path(datadir.Lock))
 	}
-	if errors.Is(err, vfs.ErrLocked) {
-		return nil, fmt.Errorf("%w: %s: stop the process that uses it first", storage.ErrLocked, dir)
-	}
 	if err != nil {
-		return nil, fmt.Errorf("lock %s: %w", dir, storage.Denied(err, dir))
+		return nil, lockError(dir, err)
 	}
 	if err := f.undo(); err != nil {
 		return nil, errors.Join(fmt.Errorf("undo the interrupted rebuild in %s: %w", dir, err), f.Close())
 	}
 	return f, nil
+}
+
+// LockReadOnly locks a data folder that cannot be written. Only Close may be called on the result.
+func LockReadOnly(dir string) (*Folder, error) {
+	file, err := os.Open(filepath.Join(dir, datadir.Lock))
+	if errors.Is(err, fs.ErrNotExist) { // a copy on which no process has run
+		return &Folder{dir: dir, Closer: io.NopCloser(nil)}, nil
+	}
+	if err != nil {
+		return nil, lockError(dir, err)
+	}
+	if err := system.Lock(file); err != nil {
+		_ = file.Close() // nothing was written
+		return nil, lockError(dir, err)
+	}
+	return &Folder{dir: dir, Closer: file}, nil
+}
+
+func lockError(dir string, err error) error {
+	if errors.Is(err, vfs.ErrLocked) || errors.Is(err, syscall.EWOULDBLOCK) {
+		return fmt.Errorf("%w: %s: stop the process that uses it first", storage.ErrLocked, dir)
+	}
+	return fmt.Errorf("lock %s: %w", dir, storage.Denied(err, dir))
 }
 
 // Replacement describes how a store is replaced. It is the content of the file datadir.Plan.
