@@ -41,7 +41,7 @@ func TestRootKeepsTheOwnerOfAFolder(t *testing.T) {
 	// The service must not gain a file of root by linking to it.
 	ok(t, os.Remove(filepath.Join(restored, storage.LockName)))
 	ok(t, os.Symlink(cluster, filepath.Join(restored, storage.LockName)))
-	given(t, "", "export", restored)
+	given(t, "", "repair", "cut-tail", restored, "--dry-run")
 	info, err := os.Stat(cluster)
 	ok(t, err)
 	if owner, _ := system.Owner(info); owner != 0 {

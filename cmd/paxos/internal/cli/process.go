@@ -45,6 +45,15 @@ func OnHangup(do func()) (release func()) {
 	}
 }
 
+// CancelAtHangup returns a context that SIGHUP ends, so that a command can remove
+// its partial file when the terminal closes. Under nohup, the signal stays ignored.
+func CancelAtHangup(parent context.Context) (ctx context.Context, release func()) {
+	if signal.Ignored(syscall.SIGHUP) {
+		return parent, func() {}
+	}
+	return signal.NotifyContext(parent, syscall.SIGHUP)
+}
+
 // upPause is the time between two attempts to use an address that this host does not have.
 const upPause = 200 * time.Millisecond
 

@@ -17,6 +17,7 @@ import (
 	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/recovery/backup"
@@ -85,10 +86,16 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
+	ctx := cmd.Context()
+	if args[1] != input.Stdin {
+		var release func()
+		ctx, release = cli.CancelAtHangup(ctx)
+		defer release()
+	}
 	var seen sourceFindings
 	copyTo := func(out io.Writer) error {
 		defer status.Clear()
-		return f.copyFrom(cmd.Context(), source, &seen, &countingWriter{out: out, status: status})
+		return f.copyFrom(ctx, source, &seen, &countingWriter{out: out, status: status})
 	}
 	var report BackupReport
 	if args[1] == input.Stdin {
@@ -195,15 +202,31 @@ func (f *backupFlags) copyFrom(ctx context.Context, s listSource, seen *sourceFi
 	if s.dir == "" {
 		return fetchBackup(ctx, s.servers, f.local, out)
 	}
-	stopped, done, err := openFolder(s.dir)
+	stopped, err := recovery.OpenStopped(s.dir)
 	if err != nil {
 		return err
 	}
 	seen.unknown = stopped.Unknown()
 	if err = stopped.Settle(&seen.Plan); err == nil {
-		_, err = stopped.Backup(out, time.Now(), nil)
+		_, err = stopped.Backup(interruptibleWriter{ctx, out}, time.Now(), nil)
 	}
-	return errors.Join(err, done())
+	if errors.Is(err, list.ErrTrimmed) {
+		err = fmt.Errorf("%w; name the running server as HOST:PORT instead, or stop the node", err)
+	}
+	return errors.Join(err, stopped.Close())
+}
+
+// interruptibleWriter fails once its context has ended. Reading a folder does not notice that.
+type interruptibleWriter struct {
+	ctx context.Context
+	out io.Writer
+}
+
+func (w interruptibleWriter) Write(b []byte) (int, error) {
+	if err := w.ctx.Err(); err != nil {
+		return 0, cli.ReadableCancel(err)
+	}
+	return w.out.Write(b)
 }
 
 func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,6 +126,8 @@ type valueExport struct {
 
 // toFile writes to a temporary file and renames it to path when it is complete.
 func (x *valueExport) toFile(ctx context.Context, s listSource, path string) error {
+	ctx, release := cli.CancelAtHangup(ctx)
+	defer release()
 	partial, err := newfile.Create(path)
 	if err != nil {
 		return err
@@ -137,15 +140,13 @@ func (x *valueExport) toFile(ctx context.Context, s listSource, path string) err
 }
 
 func (x *valueExport) write(ctx context.Context, s listSource, out io.Writer) error {
-	x.out = bufio.NewWriterSize(out, 1<<16)
+	x.out = bufio.NewWriterSize(interruptibleWriter{ctx, out}, 1<<16)
 	from := x.fromServers
 	if s.dir != "" {
 		from = x.fromFolder
 	}
-	if err := unlessDone(from(ctx, s)); err != nil {
-		return err
-	}
-	return x.out.Flush()
+	err := unlessDone(from(ctx, s))
+	return cmp.Or(err, x.out.Flush()) // also after an error, so that the output ends with a whole line
 }
 
 func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
@@ -171,12 +172,13 @@ func (x *valueExport) fromServers(ctx context.Context, s listSource) error {
 	return nil
 }
 
-func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
-	stopped, done, err := openFolder(s.dir)
+func (x *valueExport) fromFolder(ctx context.Context, s listSource) (err error) {
+	stopped, err := recovery.OpenStopped(s.dir)
 	if err != nil {
 		return err
 	}
-	defer done()
+	defer stopped.Close()
+	defer func() { err = trimmedFailure(err) }()
 	x.objectsDecided = stopped.Role() != protocol.RoleServer // the lines of multicast clients stay as they are
 	x.logf("%s", stopped.About())
 	for _, reason := range stopped.Unknown() {
@@ -189,7 +191,7 @@ func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
 		x.logf(cli.BeginsAt, first)
 		x.flags.from = first
 	}
-	if err := x.checkReadable(stopped); err != nil {
+	if err := x.checkReadable(ctx, stopped); err != nil {
 		return err
 	}
 	if x.flags.skip {
@@ -204,13 +206,13 @@ func (x *valueExport) fromFolder(_ context.Context, s listSource) error {
 
 // checkReadable returns an error, before anything is written, if
 // an entry to export is a part of a large command.
-func (x *valueExport) checkReadable(stopped *recovery.Stopped) error {
+func (x *valueExport) checkReadable(ctx context.Context, stopped *recovery.Stopped) error {
 	read := uint64(0)
 	return unlessDone(stopped.Salvage(x.flags.from, func(uint64, []byte) error {
 		if read++; read == x.flags.limit {
 			return errDone
 		}
-		return nil
+		return cli.ReadableCancel(ctx.Err())
 	}, func(uint64, uint64, error) error { return nil })) // damage is reported during the export
 }
 

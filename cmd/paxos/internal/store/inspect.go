@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"strconv"
 	"strings"
@@ -16,11 +17,12 @@ import (
 	"paxos/inspect"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/terminal"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// NewInspect returns the command "inspect". It calls lowerPriority when it reads the store of a running node.
+// NewInspect returns the command "inspect". It calls lowerPriority, which is inspect.GiveWay, before it reads.
 func NewInspect(lowerPriority func()) *cobra.Command {
 	f := inspectFlags{lowerPriority: lowerPriority}
 	cmd := &cobra.Command{
@@ -32,6 +34,9 @@ DIR is the data folder of a node that is stopped, running or damaged. The comman
 no lock and write nothing. They print everything that can be read, and on stderr the file
 and offset of all damage. In JSON the damage is in the field "damaged" of the object, or in
 a last line {"damaged":[...]}.
+
+A store that changes meanwhile is not damaged. A list is printed up to the end that it had
+at first. A summary starts again, and exits with 1 if the store keeps changing.
 
 Without a command, it runs "store" for the folder of one node. For several, or a folder that
 contains them, it prints an overview: which processes run or were killed, whether the stores
@@ -107,15 +112,22 @@ func (f *inspectFlags) command(cmd *cobra.Command, show func(*inspection) error)
 // withFolder opens a folder, calls show, and reports at the end whether anything was damaged.
 func (f *inspectFlags) withFolder(cmd *cobra.Command, dir string, show func(*inspection) error) (err error) {
 	l := f.begin(cmd)
-	if l.folder, err = inspect.Open(dir, inspect.Options{Report: l.report, Context: cmd.Context()}); err != nil {
-		return cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
+	if l.folder, err = l.open(dir); err != nil {
+		return err
 	}
 	defer l.folder.Close()
-	if l.folder.Running() {
-		f.lowerPriority()
-	}
 	err = show(l)
 	return l.end(cmp.Or(l.folder.Err(), err))
+}
+
+// open opens a folder whose findings and progress l shows.
+func (l *inspection) open(dir string) (*inspect.Folder, error) {
+	progress := func(bytes int64) { l.status.Update("reading %s: %s", dir, cli.BytesText(bytes)) }
+	folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: l.cmd.Context(), Progress: progress})
+	if err != nil {
+		return nil, cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
+	}
+	return folder, nil
 }
 
 // inspection is the state of a running inspect command.
@@ -129,13 +141,28 @@ type inspection struct {
 	single  bool              // the output is one object, with its own list of damage
 	quiet   bool              // the command prints the damage itself
 	encoder *json.Encoder
-	textErr error // the first error of text
+	textErr error            // the first error of text
+	status  *terminal.Status // nil once the output has begun, which may go to a pager on the same terminal
 }
 
 func (f *inspectFlags) begin(cmd *cobra.Command) *inspection {
-	l := &inspection{cmd: cmd, out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10), json: f.json}
+	f.lowerPriority()
+	l := &inspection{cmd: cmd, json: f.json, status: terminal.NewStatus(cmd.ErrOrStderr())}
+	l.out = bufio.NewWriterSize(afterProgress{l, terminal.Escaping(cmd.OutOrStdout())}, 64<<10)
 	l.encoder = json.NewEncoder(l.out)
 	return l
+}
+
+// afterProgress is an output whose first byte ends the display of progress.
+type afterProgress struct {
+	l   *inspection
+	out io.Writer
+}
+
+func (w afterProgress) Write(b []byte) (int, error) {
+	w.l.status.Clear()
+	w.l.status = nil
+	return w.out.Write(b)
 }
 
 // maxNamed is the maximum number of damaged places that commands other than verify print.
@@ -144,22 +171,41 @@ const maxNamed = 20
 // maxListed is the maximum number of damaged places in JSON output.
 const maxListed = 100
 
-// report prints a damaged place to stderr.
+// report prints a damaged place or a note to stderr.
 func (l *inspection) report(x inspect.Finding) {
 	if x.Note {
+		l.aside("note: %v\n", x)
 		return
 	}
 	if len(l.places) < maxListed {
 		l.places = append(l.places, x)
 	}
-	if l.damaged++; l.damaged <= maxNamed && !l.quiet {
-		_ = l.out.Flush() // keeps stdout and stderr in order
-		fmt.Fprintf(l.cmd.ErrOrStderr(), "damaged: %v\n", x)
+	if l.damaged++; l.damaged <= maxNamed {
+		l.aside("damaged: %v\n", x)
 	}
+}
+
+// aside prints to stderr, unless the command prints its findings itself.
+func (l *inspection) aside(format string, args ...any) {
+	if l.quiet {
+		return
+	}
+	l.status.Clear()
+	_ = l.out.Flush() // keeps stdout and stderr in order
+	fmt.Fprintf(l.cmd.ErrOrStderr(), format, args...)
+}
+
+// trimmedFailure adds its exit code and remedy to the error for a gap in the list of a folder.
+func trimmedFailure(err error) error {
+	if !errors.Is(err, list.ErrTrimmed) {
+		return err
+	}
+	return cli.Fail(cli.ExitTrimmed, fmt.Errorf("%w; run the command again, or stop the node first", err))
 }
 
 // end flushes the output. It returns an error with cli.ExitCorrupt if anything was damaged.
 func (l *inspection) end(err error) error {
+	l.status.Clear()
 	if diskread.IsOutage(err) {
 		err = cli.Fail(cli.ExitStorage, err)
 	}
@@ -178,18 +224,26 @@ func (l *inspection) end(err error) error {
 	return nil
 }
 
+// aborted returns an error if the command is interrupted, or the folder's state could not be read.
+func (l *inspection) aborted() error {
+	if err := l.cmd.Context().Err(); err != nil || l.folder == nil {
+		return err
+	}
+	return l.folder.Err()
+}
+
 // line writes an object as one line of JSON.
 func (l *inspection) line(o any) error {
-	if err := l.cmd.Context().Err(); err != nil {
+	if err := l.aborted(); err != nil {
 		return err
 	}
 	return l.encoder.Encode(o)
 }
 
-// print writes formatted text. Once the command is interrupted it writes nothing,
+// print writes formatted text. Once the command is aborted it writes nothing,
 // because the data read may be incomplete.
 func (l *inspection) print(format string, args ...any) error {
-	if err := l.cmd.Context().Err(); err != nil {
+	if err := l.aborted(); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintf(l.out, format, args...)
@@ -258,7 +312,7 @@ func unlessDone(err error) error {
 
 // object prints one object, in JSON or as rows.
 func (l *inspection) object(o any, rows ...row) error {
-	if err := l.cmd.Context().Err(); err != nil {
+	if err := l.aborted(); err != nil {
 		return err
 	}
 	if l.json {

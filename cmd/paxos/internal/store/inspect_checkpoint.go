@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
 	"paxos/internal/sys/terminal"
 )
@@ -18,7 +19,8 @@ func newInspectCheckpoint(f inspectFlags) *cobra.Command {
 their sizes. The checksums cover the content, and are equal on all nodes.
 
 JSON output has one object per line: first the head, then the chunks.`,
-		Example: "  paxos inspect checkpoint paxos-data/server-1",
+		Example:     "  paxos inspect checkpoint paxos-data/server-1",
+		Annotations: exitsOfInspect().With(cli.ExitTrimmed, trimmedMeanwhile),
 	}, showCheckpoint)
 }
 
@@ -46,7 +48,7 @@ func showCheckpoint(l *inspection) error {
 		l.text("note: the log has the decisions up to instance %s; 'paxos inspect list' includes them\n", decided)
 	}
 	l.text(chunkColumns, "CHUNK", "FIRST ENTRY", "BYTES", "CONTENT", "CRC-32C", "")
-	return l.folder.Chunks(0, func(c *inspect.Chunk) error {
+	err := l.folder.Chunks(0, func(c *inspect.Chunk) error {
 		note := ""
 		switch {
 		case c.Ahead:
@@ -56,6 +58,7 @@ func showCheckpoint(l *inspection) error {
 		}
 		return l.item(c, chunkColumns, c.Number, c.First, c.Bytes, c.RawBytes, c.Sum, note)
 	})
+	return trimmedFailure(err)
 }
 
 func headText(h inspect.Head) string {

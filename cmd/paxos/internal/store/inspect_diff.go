@@ -21,11 +21,12 @@ func newInspectDiff(f inspectFlags) *cobra.Command {
 Compares the common part of the lists and prints the first difference; the heads of
 checkpoints at the same instance; and the votes above the checkpoints, because a ballot
 has only one value for an instance. A DIR may also contain the folders of several nodes.
-Being behind is not a contradiction. Unreadable parts are not compared.`,
+Being behind is not a contradiction. Unreadable parts are not compared, and a note names
+the entries that a running node has trimmed before they were compared.`,
 		Example: `  paxos inspect diff paxos-data/server-1 paxos-data/server-2 paxos-data/server-3
   paxos inspect diff paxos-data`,
 		Annotations: exitsOfInspect().
-			With(cli.ExitFailed, "the stores contradict each other").
+			With(cli.ExitFailed, "the stores contradict each other, or one keeps changing").
 			With(cli.ExitCorrupt, "damage found, and the readable parts do not contradict each other"),
 		Args: cobra.MinimumNArgs(1),
 	}
@@ -57,14 +58,11 @@ func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(
 		}
 	}()
 	for _, dir := range storesIn(dirs) {
-		folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: cmd.Context()})
+		folder, err := l.open(dir)
 		if err != nil {
-			return cli.Fail(cli.StoreExitCode(err), err)
+			return err
 		}
 		folders = append(folders, folder)
-		if folder.Running() {
-			f.lowerPriority()
-		}
 	}
 	return l.end(show(l, folders))
 }

@@ -42,7 +42,7 @@ since an earlier checkpoint, or since instance 1, prove the instance. Without th
 is matched with the remaining votes, and a note states that the instance is not proven.`,
 		Example: `  paxos inspect instance 6 paxos-data
   paxos inspect instance --index 0 paxos-data/server-1 paxos-data/server-2 --json`,
-		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters or do not show the instance of the index, or the index is trimmed"),
+		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters or do not show the instance of the index, the index is trimmed, or a store keeps changing"),
 		Args:        cobra.MinimumNArgs(2),
 	}
 	cmd.RunE = cli.Action(func(cmd *cobra.Command, args []string) error {
@@ -142,6 +142,8 @@ func (l *inspection) proposal(name string, p inspect.Proposal) {
 		}
 		if c.Part {
 			text = "(a part of a large value)"
+		} else if c.Note != "" {
+			text = noteText(c)
 		}
 		if cut := fmt.Sprintf("%.100s", text); cut != text {
 			text = cut + "..."

@@ -2,15 +2,19 @@ package store
 
 import (
 	"fmt"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/inspect"
 	"paxos/internal/core/large"
+	"paxos/internal/core/notes"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/storage"
 )
+
+const trimmedMeanwhile = "the node has trimmed the next entries before they were printed"
 
 func newInspectList(f inspectFlags) *cobra.Command {
 	var from, limit uint64
@@ -22,8 +26,11 @@ func newInspectList(f inspectFlags) *cobra.Command {
 The list has all that the store knows to be decided. Notes at the end explain why newer values
 may be missing. Entries that are not plain text are printed in quotes. Entries in a
 damaged chunk are skipped, and the chunk is reported. A large value takes several entries,
-so the indexes after it are higher than those that clients see; 'paxos export' joins them.`,
-		Example: "  paxos inspect list paxos-data/server-1 --from 1000000 --limit 10",
+so the indexes after it are higher than those that clients see; 'paxos export' joins them.
+
+If the node runs, or is started meanwhile, the list ends where it did when the command began.`,
+		Annotations: exitsOfInspect().With(cli.ExitTrimmed, trimmedMeanwhile),
+		Example:     "  paxos inspect list paxos-data/server-1 --from 1000000 --limit 10",
 	}, func(l *inspection) error { return showList(l, from, limit) })
 	cmd.Flags().Uint64Var(&from, "from", 0, "index `N` of the first entry, from 0")
 	cmd.Flags().Uint64Var(&limit, "limit", 0, "maximum number `N` of entries; 0: all")
@@ -36,6 +43,7 @@ type entryLine struct {
 	Value string `json:"value"`           // if the entry is UTF-8
 	Bytes []byte `json:"bytes,omitempty"` // otherwise, in base64
 	Part  bool   `json:"part,omitempty"`  // the entry is a part of a large command
+	Note  string `json:"note,omitempty"`  // see inspect.Command
 }
 
 func showList(l *inspection, from, limit uint64) error {
@@ -53,7 +61,7 @@ func showList(l *inspection, from, limit uint64) error {
 		return showEntry(l, e)
 	})
 	if err != nil {
-		return unlessDone(err)
+		return trimmedFailure(unlessDone(err))
 	}
 	return showAbove(l, printed)
 }
@@ -92,6 +100,8 @@ func showAbove(l *inspection, printed uint64) error {
 func showEntry(l *inspection, e list.Entry) error {
 	switch {
 	case l.json:
+	case notes.Is(e):
+		return l.print("%12d  %s\n", e.Index, noteText(inspect.CommandOf(e)))
 	case e.Fragment():
 		return l.print("%12d  (fragment of a large value, %d bytes)\n", e.Index, len(e.Payload)-1)
 	case large.IsReference(e.Payload):
@@ -101,9 +111,14 @@ func showEntry(l *inspection, e list.Entry) error {
 	default:
 		return l.print("%12d  %s\n", e.Index, plainText(e.Payload))
 	}
-	line := entryLine{Index: e.Index, Value: string(e.Payload), Part: e.Part}
-	if !utf8.Valid(e.Payload) {
-		line.Value, line.Bytes = "", e.Payload
+	c := inspect.CommandOf(e)
+	return l.line(entryLine{Index: e.Index, Value: c.Text, Bytes: c.Bytes, Part: c.Part, Note: c.Note})
+}
+
+// noteText describes a note of an engine, with its command if it has one.
+func noteText(c inspect.Command) string {
+	if command := append([]byte(c.Text), c.Bytes...); len(command) > 0 {
+		return fmt.Sprintf("(%s) %s", c.Note, plainText(command))
 	}
-	return l.line(line)
+	return "(" + c.Note + ")"
 }

@@ -16,10 +16,8 @@ const maxFlights = 6
 // overview prints what some stores show together. dirs is how the user has named them.
 func (l *inspection) overview(folders []*inspect.Folder, dirs string) error {
 	l.quiet = true
-	status := terminal.NewStatus(l.cmd.ErrOrStderr())
-	status.Show("comparing the stores")
+	l.status.Show("comparing the stores")
 	o, err := inspect.Summarize(folders)
-	status.Clear()
 	if err != nil {
 		return err
 	}
@@ -126,7 +124,7 @@ func nextLines(o inspect.Overview, folders []*inspect.Folder, dirs string) (line
 		return []string{"paxos inspect DIR...  (with the folders of one cluster)"}
 	case o.Result == inspect.DoNotAgree:
 		return []string{"keep all folders, and see docs/reference/recovery.md", "paxos inspect diff " + dirs + "  (lists the contradictions)"}
-	case o.Result == inspect.AgreeSoFar:
+	case slices.ContainsFunc(folders, func(f *inspect.Folder) bool { return len(f.Damage()) > 0 }):
 		return []string{verify + "  (lists all damage, with the remedy)"}
 	}
 	if n := len(o.InFlight); n > 0 {

@@ -33,7 +33,7 @@ then a summary.
 A DIR may also contain the folders of several nodes. For each damaged store, the text ends
 with the remedy for its role.`,
 		Example:     "  paxos inspect verify paxos-data\n  paxos inspect verify paxos-data/server-1 --json",
-		Annotations: exitsOfInspect().With(cli.ExitFailed, "a store is damaged"),
+		Annotations: exitsOfInspect().With(cli.ExitFailed, "a store is damaged, or keeps changing so that it cannot be verified; the message shows which"),
 		Args:        cobra.MinimumNArgs(1),
 		RunE:        cli.Action(f.verify),
 	}

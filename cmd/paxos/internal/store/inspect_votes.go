@@ -16,7 +16,9 @@ func newInspectVotes(f inspectFlags) *cobra.Command {
 
 By default these are the votes that the node would start with: the last one for each
 instance. With --instance all remaining votes for that instance are printed in order,
-with the commands in their values. 'paxos inspect instance' shows whether it is decided.`,
+with the commands in their values. 'paxos inspect instance' shows whether it is decided.
+
+The text shortens the values. JSON has them whole, in the field "commands".`,
 		Example: "  paxos inspect votes paxos-data/acceptor-1\n  paxos inspect votes paxos-data/acceptor-1 --instance 1234",
 	}, func(l *inspection) error { return showVotes(l, protocol.Instance(instance)) })
 	cmd.Flags().Uint64Var(&instance, "instance", 0, "print all votes for instance `N`")
@@ -30,6 +32,7 @@ type voteLine struct {
 	Value    inspect.Value     `json:"value"`
 	In       string            `json:"in,omitempty"`
 	Items    []string          `json:"items,omitempty"`
+	Commands []inspect.Command `json:"commands,omitempty"`
 }
 
 const (
@@ -38,6 +41,7 @@ const (
 )
 
 func showVotes(l *inspection, instance protocol.Instance) error {
+	l.encoder.SetEscapeHTML(false) // so that grep finds a value with <, > or &
 	if instance == 0 {
 		l.heading(voteColumns, "INSTANCE", "BALLOT", "BYTES", "VALUE")
 		return l.folder.Votes(func(v inspect.Vote) error { return showVote(l, v, false) })
@@ -46,7 +50,7 @@ func showVotes(l *inspection, instance protocol.Instance) error {
 	l.folder.State() // reports damage
 	found := false
 	err := l.folder.VotesFor(instance, func(v inspect.Vote) error { found = true; return showVote(l, v, true) })
-	if !found {
+	if !found && err == nil {
 		l.text("note: this store has no vote for instance %s; 'paxos inspect instance' shows why\n", instance)
 	}
 	return err
@@ -54,6 +58,9 @@ func showVotes(l *inspection, instance protocol.Instance) error {
 
 func showVote(l *inspection, v inspect.Vote, items bool) error {
 	line := voteLine{Instance: v.Instance, Ballot: inspect.Ballot{Ballot: v.Ballot}, Value: inspect.DescribeValue(v.Value), In: v.In}
+	if l.json {
+		line.Commands = inspect.Commands(v.Value)
+	}
 	if !items {
 		return l.item(line, voteColumns, v.Instance, v.Ballot, line.Value.Bytes, inspect.Preview(v.Value))
 	}

@@ -34,10 +34,16 @@ func newInspectWal(common inspectFlags) *cobra.Command {
 A position is SEGMENT:OFFSET. The offset is in bytes from the start of the segment's
 file, DIR/log/SEGMENT.wal, where the number has 16 hex digits. STATE is ok (valid
 checksum, complete batch), torn (an incomplete batch at the end, as a crash leaves
-it), damaged, or blank (never written).`,
+it), damaged, or blank (never written).
+
+The text shortens the values. JSON has them whole, in the field "commands".
+
+A note on stderr names a part of the log that the node has dropped before it was read.
+With --follow, a note announces a rebuilt store, whose log is then printed from its beginning.`,
 		Example: `  paxos inspect wal paxos-data/server-1
   paxos inspect wal paxos-data/server-1 --from 3:1024 --to 4:0 --raw
-  paxos inspect wal paxos-data/server-1 --follow`,
+  paxos inspect wal paxos-data/server-1 --follow
+  paxos inspect wal paxos-data/server-1 --json | grep 'order 17'`,
 	}, f.show)
 	flags := cmd.Flags()
 	flags.StringVar(&f.from, "from", "", "first `POSITION` to print: SEGMENT:OFFSET, or SEGMENT")
@@ -60,9 +66,11 @@ type logLine struct {
 	Pin      *inspect.Pin      `json:"pin,omitempty"`
 	Batch    uint64            `json:"batch,omitempty"`
 	Detail   string            `json:"detail,omitempty"`
+	Commands []inspect.Command `json:"commands,omitempty"`
 	Raw      string            `json:"raw,omitempty"`
 
-	text string // replaces Detail for people
+	text  string         // replaces Detail for people
+	value protocol.Value // of a vote or a decision
 }
 
 func (f *walFlags) show(l *inspection) error {
@@ -74,6 +82,7 @@ func (f *walFlags) show(l *inspection) error {
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
+	l.encoder.SetEscapeHTML(false) // so that grep finds a value with <, > or &
 	l.heading(walColumns, "POSITION", "STATE", "TYPE", "BYTES", "INSTANCE", "BALLOT", "DETAIL")
 	show := func(e *inspect.LogEntry) error {
 		if f.to != "" && !e.At.Less(to) {
@@ -118,6 +127,9 @@ func (f *walFlags) line(l *inspection, e *inspect.LogEntry) error {
 	if f.raw && e.Kind != wal.KindUnused {
 		line.Raw = hex.EncodeToString(e.Raw())
 	}
+	if l.json {
+		line.Commands = inspect.Commands(line.value)
+	}
 	instance, ballot := "", ""
 	if line.Instance != 0 {
 		instance = line.Instance.String()
@@ -158,12 +170,10 @@ func (line *logLine) record(e *inspect.LogEntry) {
 		line.Ballot = &inspect.Ballot{Ballot: rec.Ballot}
 	case *protocol.Voted:
 		line.Ballot, line.Instance = &inspect.Ballot{Ballot: rec.Vote.Ballot}, rec.Vote.Instance
-		line.Detail = inspect.DescribeValue(rec.Vote.Value).String()
-		line.text = inspect.Preview(rec.Vote.Value)
+		line.setValue(rec.Vote.Value)
 	case *protocol.Learned:
 		line.Instance = rec.Decision.Instance
-		line.Detail = inspect.DescribeValue(rec.Decision.Value).String()
-		line.text = inspect.Preview(rec.Decision.Value)
+		line.setValue(rec.Decision.Value)
 	case *protocol.LearnedVotes:
 		line.Ballot = &inspect.Ballot{Ballot: rec.Mark.Ballot}
 		line.Instance = rec.Mark.Last
@@ -180,4 +190,10 @@ func (line *logLine) record(e *inspect.LogEntry) {
 			line.State = "damaged"
 		}
 	}
+}
+
+func (line *logLine) setValue(v protocol.Value) {
+	line.value = v
+	line.Detail = inspect.DescribeValue(v).String()
+	line.text = inspect.Preview(v)
 }

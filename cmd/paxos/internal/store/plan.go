@@ -129,7 +129,11 @@ func newClusterName(name string) (string, protocol.ClusterID, error) {
 // lockFolder locks the folder of a store. If unfinished is not nil, it must be
 // carried out before anything else.
 func lockFolder(dir string) (folder *recovery.Folder, unfinished *recovery.Plan, err error) {
-	if folder, err = recovery.Take(dir); err != nil {
+	return lockWith(recovery.Take, dir)
+}
+
+func lockWith(take func(dir string) (*recovery.Folder, error), dir string) (folder *recovery.Folder, unfinished *recovery.Plan, err error) {
+	if folder, err = take(dir); err != nil {
 		return nil, nil, cli.RecoveryFailure(err)
 	}
 	is, err := folder.Unfinished()
@@ -144,10 +148,25 @@ func lockFolder(dir string) (folder *recovery.Folder, unfinished *recovery.Plan,
 
 // lockStore is lockFolder for a folder that must hold a store, so that a mistyped one is not created.
 func lockStore(dir string) (*recovery.Folder, *recovery.Plan, error) {
-	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) && !datadir.Judge(vfs.OS{}, dir, 0).Interrupted() {
-		return nil, nil, cli.Fail(cli.ExitRefused, err)
+	if err := checkHasStore(dir); err != nil {
+		return nil, nil, err
 	}
 	return lockFolder(dir)
+}
+
+// lockSource is lockStore for a folder that may be read-only.
+func lockSource(dir string) (*recovery.Folder, *recovery.Plan, error) {
+	if err := checkHasStore(dir); err != nil {
+		return nil, nil, err
+	}
+	return lockWith(recovery.TakeSource, dir)
+}
+
+func checkHasStore(dir string) error {
+	if _, err := storage.ReadIdentity(dir); err != nil && !errors.Is(err, storage.ErrCorrupt) && !datadir.Judge(vfs.OS{}, dir, 0).Interrupted() {
+		return cli.Fail(cli.ExitRefused, err)
+	}
+	return nil
 }
 
 // checkAddressFree returns an error if a process already listens at the address of a new store. Clients

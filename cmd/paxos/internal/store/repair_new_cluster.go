@@ -83,7 +83,7 @@ func (f *newClusterFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	left := recovery.Survivors{DropVotes: f.votes == "drop"}
 	for _, dir := range args {
-		folder, unfinished, err := lockStore(dir)
+		folder, unfinished, err := lockSource(dir)
 		if err != nil {
 			return err
 		}

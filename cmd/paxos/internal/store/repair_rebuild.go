@@ -125,7 +125,7 @@ func openSource(path string) (s recovery.Source, done func(), err error) {
 		}
 		return s, func() { s.Close() }, nil
 	}
-	lock, err := recovery.Take(path)
+	lock, err := recovery.TakeSource(path)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,11 +9,8 @@ import (
 	"strings"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/inspect"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/input"
-	"paxos/recovery"
-	"paxos/storage"
 )
 
 // listSource is the source of a list: the servers of a cluster file, one server,
@@ -24,8 +21,8 @@ type listSource struct {
 }
 
 const sourceHelp = `SOURCE is a cluster file, the HOST:PORT of a server, or the data folder of a node, which
-may be running. A folder provides what that node knows to be decided; notes explain why
-newer values may be missing.`
+may be running. A folder is only read, without a lock. It provides what that node knows to
+be decided; notes explain why newer values may be missing.`
 
 // sourceOf interprets the argument SOURCE.
 func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
@@ -41,34 +38,6 @@ func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
 		s.servers, err = f.ResolveAddresses(name)
 	}
 	return s, err
-}
-
-// openFolder opens the list in a folder, which it locks unless a process runs there. done closes both.
-func openFolder(dir string) (stopped *recovery.Stopped, done func() error, err error) {
-	folder, err := recovery.Take(dir)
-	if errors.Is(err, storage.ErrLocked) && pinsViews(dir) {
-		if stopped, err = recovery.OpenStopped(dir); err != nil {
-			return nil, nil, err
-		}
-		return stopped, stopped.Close, nil
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	if stopped, err = recovery.OpenStopped(dir); err != nil {
-		return nil, nil, errors.Join(err, folder.Close())
-	}
-	return stopped, func() error { return errors.Join(stopped.Close(), folder.Close()) }, nil
-}
-
-// pinsViews reports whether the holder of a folder's lock is a node that lets others read it, and not a repair.
-func pinsViews(dir string) bool {
-	folder, err := inspect.Open(dir, inspect.Options{})
-	if err != nil {
-		return false
-	}
-	defer folder.Close()
-	return folder.Running()
 }
 
 // fetchBackup requests a backup from the servers and writes it to out.
