@@ -37,6 +37,9 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 			if calls(p, "logrotate ") {
 				needs.Programs(t, "logrotate", "flock")
 			}
+			if calls(p, "jq ") {
+				needs.Programs(t, "jq")
+			}
 			runPages(t, binary, p)
 		})
 	}
