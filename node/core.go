@@ -106,6 +106,7 @@ func (c *core) openStore() (restored storage.Restored, err error) {
 		o.environment.watch.Restored(restored)
 	}
 	logCut(o.Log, &restored)
+	o.warnIfLogIsElsewhere()
 	return restored, nil
 }
 

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"os"
 	"path/filepath"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
 
@@ -30,9 +33,31 @@ func volumeBytes(dir string) (int64, error) {
 	return volume.Size, nil
 }
 
+// onDisk reports whether the store is in the file system of the operating system.
+func (o *Options) onDisk() bool {
+	_, isOS := o.FS.(vfs.OS)
+	return isOS || o.FS == nil
+}
+
+// warnIfLogIsElsewhere logs a warning if the folder of the log is a link to another volume, or a mount point.
+// Free space is measured only in the data folder, and a rebuild renames the log, which fails across volumes.
+func (o *Options) warnIfLogIsElsewhere() {
+	if !o.onDisk() {
+		return
+	}
+	logDir := filepath.Join(o.DataDir, datadir.Log)
+	folder, folderErr := os.Stat(o.DataDir)
+	log, logErr := os.Stat(logDir)
+	if folderErr != nil || logErr != nil || system.SameVolume(folder, log) {
+		return
+	}
+	o.Log.Warn("the log is on another volume than the data folder; the reserve does not cover it, and a rebuild can get stuck", "dir", logDir,
+		"remedy", "stop the process, and replace this link or mount point with a plain folder that has the same files")
+}
+
 // logSize returns LogBytes, or the default for the volume. 0 is the default of package storage.
 func (o *Options) logSize() int64 {
-	if _, onDisk := o.FS.(vfs.OS); o.LogBytes != 0 || o.FS != nil && !onDisk {
+	if o.LogBytes != 0 || !o.onDisk() {
 		return o.LogBytes
 	}
 	return logBytesFor(o.DataDir, volumeBytes)

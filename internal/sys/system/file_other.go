@@ -28,3 +28,10 @@ func Inode(info fs.FileInfo) uint64 { return info.Sys().(*syscall.Stat_t).Ino }
 
 // Deleted reports whether an open file has no name left.
 func Deleted(info fs.FileInfo) bool { return info.Sys().(*syscall.Stat_t).Nlink == 0 }
+
+// SameVolume reports whether two files are on one file system. It returns true if that is unknown.
+func SameVolume(a, b fs.FileInfo) bool {
+	first, knowsFirst := a.Sys().(*syscall.Stat_t)
+	second, knowsSecond := b.Sys().(*syscall.Stat_t)
+	return !knowsFirst || !knowsSecond || first.Dev == second.Dev
+}

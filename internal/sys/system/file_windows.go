@@ -23,3 +23,6 @@ func Inode(fs.FileInfo) uint64 { return 0 }
 
 // Deleted returns false: an open file keeps its name on Windows.
 func Deleted(fs.FileInfo) bool { return false }
+
+// SameVolume returns true: no store runs on Windows.
+func SameVolume(_, _ fs.FileInfo) bool { return true }
