@@ -23,15 +23,15 @@ import (
 	"paxos/transport/unicast"
 )
 
-// The defaults of --reserve, in bytes.
-const (
-	acceptorReserve = rebuilds.TrimBytes
-	// A learner's database has one of the two heads already, and its log is short. With
-	// less than an acceptor, a learner on the same volume stops later, unless that volume is tiny.
-	learnerReserve = acceptorReserve / 2
-	// reservePercent limits both to a part of a tiny volume.
-	reservePercent = 40
-)
+// defaultReserves are the defaults of --reserve. By default all roles share a volume, on which the learners
+// still store and print their backlog after the acceptors have stopped. What they leave must suffice for a trim.
+//
+// A learner's reserve is the lower one on a volume of any size, even with the margin of rebuilds.Enough.
+// A learner that stopped first would lack values that the acceptors have, and a trim would drop them unprinted.
+var defaultReserves = map[protocol.Role]rebuilds.Reserve{
+	protocol.RoleAcceptor: {Bytes: 100 << 20, Percent: 40},
+	protocol.RoleLearner:  {Bytes: 80 << 20, Percent: 32},
+}
 
 // Flags are the flags of all roles.
 type Flags struct {
@@ -74,10 +74,9 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	if role == protocol.RoleAcceptor {
 		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
 		f.hold.Register(cmd)
-		cli.ReserveVar(cmd, &f.reserve, acceptorReserve)
 	}
-	if role == protocol.RoleLearner {
-		cli.ReserveVar(cmd, &f.reserve, learnerReserve)
+	if reserve, ok := defaultReserves[role]; ok {
+		cli.ReserveVar(cmd, &f.reserve, reserve.Bytes)
 	}
 }
 
@@ -312,7 +311,7 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
-		HoldVersion: int(s.flags.hold), ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, reservePercent),
+		HoldVersion: int(s.flags.hold), ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)),
 	})
 	if errors.As(err, new(*cli.Failure)) {
 		return err

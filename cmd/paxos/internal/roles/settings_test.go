@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/rebuilds"
 	"paxos/protocol"
 )
 
@@ -109,5 +110,25 @@ func TestWithoutAConfigFileTheUsualGroupsCount(t *testing.T) {
 	}
 	if s.quorum.Size() != 3 {
 		t.Errorf("%d acceptors, want 3", s.quorum.Size())
+	}
+}
+
+func TestALearnerStoresValuesWheneverAnAcceptorOnItsVolumeDoes(t *testing.T) {
+	for size := int64(1 << 20); size < 1<<50; size += size / 16 {
+		acceptorStops := defaultReserves[protocol.RoleAcceptor].Of(size)
+		learnerResumes := rebuilds.Enough(defaultReserves[protocol.RoleLearner].Of(size))
+		if learnerResumes >= acceptorStops {
+			t.Fatalf("on a volume of %d bytes, a learner needs %d free bytes, and an acceptor only %d", size, learnerResumes, acceptorStops)
+		}
+	}
+}
+
+func TestLearnersLeaveTheSpaceThatADefaultClusterNeedsForATrim(t *testing.T) {
+	const (
+		stores     = 3 + 2 + 3 // acceptors, proposers and learners
+		storeBytes = 10 << 20  // for a trim of values of 1 KiB; see docs/reference/retention.md
+	)
+	if left := resolved(t, protocol.RoleLearner).flags.reserve; left < stores*storeBytes {
+		t.Errorf("a learner leaves %d bytes, want at least %d", left, stores*storeBytes)
 	}
 }
