@@ -151,7 +151,8 @@ func blockFields(encoded []byte, least, most int) (sum uint32, length int, body 
 		return 0, 0, nil, fmt.Errorf("%w: chunk has a wrong checksum", ErrCorrupt)
 	}
 	sum, body = binary.LittleEndian.Uint32(encoded), encoded[chunkHeader:end]
-	length = int(binary.LittleEndian.Uint32(encoded[4:]))
+	declared, _ := section.RawBytes(encoded) // the header is complete
+	length = int(declared)
 	if length < least || length > most {
 		return 0, 0, nil, fmt.Errorf("%w: chunk declares %d bytes", ErrCorrupt, length)
 	}

@@ -38,7 +38,7 @@
 //     worker.go, move.go, pause.go and tidy.go), space.go, role_server.go, role_datagram.go (with contact.go), once.go and load.go;
 //   - server*.go, observer.go and process*.go: the ways to use the loop;
 //   - client*.go: the loop of a client, which has no store;
-//   - survey.go: the loop that asks the multicast roles for their state.
+//   - survey.go: the loop that asks the multicast roles for their state, or for the sizes of values.
 //
 // # Order of operations
 //

@@ -3,12 +3,15 @@
 package main
 
 import (
+	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestEachFlagOfRetentionChangesOnlyItsLimit(t *testing.T) {
@@ -60,4 +63,47 @@ func TestThePlanOfARestoreNamesThePolicyThatWillApply(t *testing.T) {
 	restore := []string{"restore", file, t.TempDir(), "--node", freeAddress(t), "--dry-run"}
 	contains(t, s.paxos(append(restore, "--new-cluster")...), "policy of the backup expires them: at most an age of 7d")
 	contains(t, s.paxos(append(restore, "--cluster", s.File())...), "policy of the running cluster expires them: at most an age of 1h")
+}
+
+// changingLines returns 4,096 lines of 4,000 bytes, which fill stored chunks, and then 1,000 lines of 99 bytes.
+func changingLines() string {
+	line := func(bytes int) string { return `"` + strings.Repeat("x", bytes-len(`""`)) + "\"\n" }
+	return strings.Repeat(line(4000), 4096) + strings.Repeat(line(99), 1000)
+}
+
+// checkSizePlans checks the plans for a list of changingLines, and that the policy does what they state.
+func checkSizePlans(t *testing.T, cluster ...string) {
+	retention := func(args ...string) []string { return slices.Concat([]string{"retention"}, cluster, args) }
+	await := func(args []string, wanted ...string) {
+		t.Helper()
+		waitOutput(t, fmt.Sprintf("%q", wanted), func() bool { // on a busy machine, the sample can be coarse
+			out := given(t, "", args...)
+			return !slices.ContainsFunc(wanted, func(w string) bool { return !strings.Contains(out, w) })
+		})
+	}
+	await(retention("--bytes", "1GiB", "--dry-run"), "take about 15.7 MiB", "probably no values")
+	ends(t, cli.ExitUsage, "use --yes", retention("--bytes", "1GiB")...)
+	await(retention("--bytes", "50000", "--dry-run"), "about 4,596 of 5,096 values (90.2 %)")
+	await(retention("--bytes", "12MB", "--dry-run"), "about 1,12") // a sample is off by a few values
+	given(t, "", retention("--bytes", "12MB", "--yes")...)
+	await(retention(), "at indexes 1,123 to 5,095")
+	await(retention("--bytes", "1GiB", "--dry-run"), "take about 11.4 MiB")
+}
+
+func TestThePlanOfASizeLimitStatesWhatServersDrop(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	file := filepath.Join(t.TempDir(), "values")
+	writeFile(t, file, changingLines())
+	s.paxos("import", s.File(), file)
+	checkSizePlans(t, s.File())
+}
+
+func TestThePlanOfASizeLimitStatesWhatRolesDrop(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	r := start(t)
+	r.submit(changingLines())
+	checkSizePlans(t, "--config", r.ConfigPath(), "--timeout", "180")
 }

@@ -1,6 +1,7 @@
 package section
 
 import (
+	"encoding/binary"
 	"iter"
 
 	"paxos/protocol"
@@ -8,6 +9,16 @@ import (
 
 // Start is the offset of the first section, or of the zstd frame, in an encoded chunk.
 const Start = 9
+
+// RawBytes returns the length of the uncompressed block that the header of an
+// encoded chunk declares, or false if the header, of Start bytes, is incomplete.
+func RawBytes(encoded []byte) (uint32, bool) {
+	const lengthAt = 4 // after the block's checksum
+	if len(encoded) < Start {
+		return 0, false
+	}
+	return binary.LittleEndian.Uint32(encoded[lengthAt:]), true
+}
 
 // Place names an entry of the list.
 type Place struct {

@@ -7,7 +7,8 @@
 //   - the questions for the version and the condition: every acceptor answers, even with an empty list;
 //   - Ask: the answer has the acceptor's last applied instance;
 //   - PreVote: the only one of them that reaches acceptors whose ids are unknown;
-//   - Fetch, and further Asks: the members are part of the list (replica.go).
+//   - Fetch, and further Asks: the members are part of the list (replica.go);
+//   - for a [Sizer], Fetch of the headers of chunks (sizes.go).
 //
 // The sender is a client. Without multicast, the leader would send a learner a
 // copy of every value, and continue for half a minute after the survey.

@@ -112,11 +112,17 @@ func (f *acceptorsFlags) run(cmd *cobra.Command, args []string, do acceptorsChan
 	}
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), timeout, fmt.Errorf("no answer within %s", timeout))
 	defer cancel()
-	return errors.Join(f.do(ctx, cmd.OutOrStdout(), o, id, do), o.Stop())
+	return errors.Join(f.do(ctx, cmd.OutOrStdout(), o.Observer, id, do), o.Stop())
+}
+
+// Observer is a node.Observer with the settings of its cluster.
+type Observer struct {
+	*node.Observer
+	settings settings
 }
 
 // Observer joins the network as a learner with a random id that no member has.
-func (f *Flags) Observer(cmd *cobra.Command) (*node.Observer, error) {
+func (f *Flags) Observer(cmd *cobra.Command) (*Observer, error) {
 	f.id = observerID()
 	s, err := f.resolve(cmd, protocol.RoleLearner)
 	if err != nil {
@@ -126,7 +132,11 @@ func (f *Flags) Observer(cmd *cobra.Command) (*node.Observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return node.StartObserver(node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log})
+	o, err := node.StartObserver(node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log})
+	if err != nil {
+		return nil, err
+	}
+	return &Observer{Observer: o, settings: s}, nil
 }
 
 // observerID returns a random id from the upper half of the range, which no role uses.

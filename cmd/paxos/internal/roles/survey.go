@@ -11,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
@@ -32,7 +33,19 @@ func (f *Flags) Surveyor(cmd *cobra.Command) (*Surveyor, error) {
 		return nil, err
 	}
 	s.log = s.log.ResetNamed("status")
-	s.groups = append(s.groups, protocol.GroupProposers) // see node.Survey
+	return s.surveyor()
+}
+
+// Surveyor joins the observer's network once more, as a client. The caller must call Close.
+func (o *Observer) Surveyor() (*Surveyor, error) {
+	s := o.settings
+	s.self.Role = protocol.RoleClient
+	s.log = hclog.NewNullLogger() // the observer has logged the warnings about the network
+	return s.surveyor()
+}
+
+func (s settings) surveyor() (*Surveyor, error) {
+	s.groups = append(s.self.Role.Joins(), protocol.GroupProposers) // see node.Survey
 	t, err := s.open()
 	if err != nil {
 		return nil, err
@@ -48,6 +61,11 @@ func (f *Flags) Surveyor(cmd *cobra.Command) (*Surveyor, error) {
 
 // Close leaves the network.
 func (s *Surveyor) Close() error { return s.options.Transport.Close() }
+
+// Sizes returns the function of node.SurveySizes.
+func (s *Surveyor) Sizes() func(ctx context.Context, indexes []uint64) ([]float64, error) {
+	return node.SurveySizes(s.options)
+}
 
 // Status returns what the roles report within the timeout.
 func (s *Surveyor) Status(ctx context.Context, timeout time.Duration) (*Status, error) {

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
 	"paxos/internal/sys/terminal"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/recovery"
 	"paxos/server/listclient"
@@ -69,6 +69,8 @@ type trimmable interface {
 	state(ctx context.Context) (frontState, error)
 	// spaceWarnings describes each member that is known to lack the space for a list of some bytes.
 	spaceWarnings(ctx context.Context, bytes uint64) []string
+	// estimate is estimateSize for the cluster's list.
+	estimate(ctx context.Context, now frontState, limit uint64) *sizeEstimate
 	Trim(ctx context.Context, before uint64) (first uint64, err error)
 	SetRetention(ctx context.Context, policy listclient.Retention) error
 	Close() error
@@ -112,7 +114,30 @@ func (c trimmableServers) spaceWarnings(ctx context.Context, bytes uint64) []str
 	return slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
 }
 
-type trimmableRoles struct{ *node.Observer }
+func (c trimmableServers) estimate(ctx context.Context, now frontState, limit uint64) *sizeEstimate {
+	return estimateSize(ctx, c.sizes, now, limit)
+}
+
+// sizes is a sizeReader. Local reads have their own queue, so one that is abandoned delays no later call.
+func (c trimmableServers) sizes(ctx context.Context, indexes []uint64) ([]float64, error) {
+	const readsAtOnce = 32 // they share a request
+	sizes := make([]float64, len(indexes))
+	reads, ctx := errgroup.WithContext(ctx)
+	reads.SetLimit(readsAtOnce)
+	for i, index := range indexes {
+		reads.Go(func() error {
+			e, _, err := c.Local("").Get(ctx, index)
+			if errors.Is(err, listclient.ErrTrimmed) {
+				return nil
+			}
+			sizes[i] = float64(protocol.PayloadSize(len(e.Value.String())))
+			return err
+		})
+	}
+	return sizes, reads.Wait()
+}
+
+type trimmableRoles struct{ *roles.Observer }
 
 func (o trimmableRoles) state(ctx context.Context) (frontState, error) {
 	front, length, err := o.Front(ctx)
@@ -128,6 +153,15 @@ func (o trimmableRoles) SetRetention(ctx context.Context, policy listclient.Rete
 
 // The roles do not report their disks. Each one warns in its own log.
 func (trimmableRoles) spaceWarnings(context.Context, uint64) []string { return nil }
+
+func (o trimmableRoles) estimate(ctx context.Context, now frontState, limit uint64) *sizeEstimate {
+	s, err := o.Surveyor()
+	if err != nil {
+		return nil
+	}
+	defer s.Close()
+	return estimateSize(ctx, s.Sizes(), now, limit)
+}
 
 func (o trimmableRoles) Close() error { return o.Stop() }
 
@@ -160,7 +194,7 @@ type frontChange struct {
 
 // execute makes the change that prepare returns for the current state, if
 // it is not nil, and prints the resulting state. It asks if values may be lost.
-func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(frontState) (*frontChange, error)) (err error) {
+func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(trimmable, frontState) (*frontChange, error)) (err error) {
 	c, limit, err := f.open(cmd, args)
 	if err != nil {
 		return err
@@ -180,7 +214,7 @@ func (f *frontFlags) execute(cmd *cobra.Command, args []string, prepare func(fro
 	if err := limited(read); err != nil {
 		return err
 	}
-	change, err := prepare(state)
+	change, err := prepare(c, state)
 	if err != nil {
 		return err
 	}

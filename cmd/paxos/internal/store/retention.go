@@ -3,10 +3,12 @@ package store
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/terminal"
 	"paxos/recovery"
 	"paxos/server/listclient"
 )
@@ -30,6 +32,8 @@ own limit, and 0 removes it. The oldest values are trimmed as soon as one limit 
 By default the list keeps everything. A change is refused if a member runs a release that
 cannot trim. See docs/servers/retention.md.
 
+With --bytes, the plan estimates the present size of the values, and how many the limit drops.
+
 ` + frontHelp,
 		Example: `  paxos retention servers
   paxos retention servers --bytes 10GiB --age 7d
@@ -49,7 +53,7 @@ cannot trim. See docs/servers/retention.md.
 
 func (f *retentionFlags) run(cmd *cobra.Command, args []string) error {
 	given := cmd.Flags().Changed
-	return f.execute(cmd, args, func(now frontState) (*frontChange, error) {
+	return f.execute(cmd, args, func(c trimmable, now frontState) (*frontChange, error) {
 		if !given("bytes") && !given("entries") && !given("age") {
 			return nil, nil
 		}
@@ -63,8 +67,12 @@ func (f *retentionFlags) run(cmd *cobra.Command, args []string) error {
 		if given("age") {
 			policy.MaxAgeSeconds = f.limits.MaxAgeSeconds
 		}
+		var size *sizeEstimate
+		if f.limits.MaxBytes > 0 && now.First < now.Length {
+			size = c.estimate(cmd.Context(), now, policy.MaxBytes)
+		}
 		return &frontChange{
-			plan:     planRetention(now, policy),
+			plan:     planRetention(now, policy, size),
 			maxBytes: policy.MaxBytes,
 			do:       func(ctx context.Context, c trimmable) error { return replacePolicy(ctx, c, now.Retention, policy) },
 		}, nil
@@ -85,7 +93,8 @@ func replacePolicy(ctx context.Context, c trimmable, old, policy listclient.Rete
 }
 
 // planRetention returns the plan for a new policy. Its losses are those among the values that the list has now.
-func planRetention(now frontState, policy listclient.Retention) recovery.Plan {
+// size is nil if there is no estimate.
+func planRetention(now frontState, policy listclient.Retention, size *sizeEstimate) recovery.Plan {
 	old, retained := now.Retention, now.Length-now.First
 	p := recovery.Plan{
 		Title: "Change the retention of the list",
@@ -93,16 +102,32 @@ func planRetention(now frontState, policy listclient.Retention) recovery.Plan {
 		Steps: []string{"set the retention: " + cli.PolicyText(policy)},
 		Idle:  policy == old,
 	}
+	if size != nil {
+		p.Found = slices.Insert(p.Found, 1, "the retained values take about "+cli.BytesText(int64(size.bytes)))
+	}
 	if policy.MaxEntries > 0 && retained > policy.MaxEntries {
 		p.Lost = append(p.Lost, rangeText(now.First, now.Length-policy.MaxEntries))
 	}
-	// A client knows neither the sizes nor the ages of the values, so any lower limit may lose some.
+	// The sizes are an estimate, the ages are unknown, and the list may grow, so any lower limit may lose values.
 	lowered := func(from, to uint64) bool { return retained > 0 && to > 0 && (from == 0 || to < from) }
 	if lowered(old.MaxBytes, policy.MaxBytes) {
-		p.Lost = append(p.Lost, "the oldest values, if the list exceeds the new size")
+		p.Lost = append(p.Lost, sizeLoss(size, retained))
 	}
 	if lowered(old.MaxAgeSeconds, policy.MaxAgeSeconds) {
 		p.Lost = append(p.Lost, "each value, once it has reached the new age")
 	}
 	return p
+}
+
+// sizeLoss describes what a lower limit of bytes drops of the retained values.
+func sizeLoss(size *sizeEstimate, retained uint64) string {
+	const uncertain = "the oldest values, if the list exceeds the new size"
+	switch {
+	case size == nil:
+		return uncertain
+	case size.dropped == 0:
+		return "probably no values at present; " + uncertain
+	}
+	percent := 100 * float64(size.dropped) / float64(retained)
+	return fmt.Sprintf("about %s of %s values (%.1f %%), the oldest", terminal.Number(size.dropped), terminal.Number(retained), percent)
 }

@@ -29,7 +29,7 @@ member runs a release that cannot trim. 'paxos retention' trims continuously.
 		Example: `  paxos trim servers --before 1000000
   paxos trim --config paxos.conf --before 1000000 --yes`,
 		RunE: cli.Action(func(cmd *cobra.Command, args []string) error {
-			return f.execute(cmd, args, func(now frontState) (*frontChange, error) { return planTrim(now, before) })
+			return f.execute(cmd, args, func(_ trimmable, now frontState) (*frontChange, error) { return planTrim(now, before) })
 		}),
 	}
 	cmd.Flags().Uint64Var(&before, "before", 0, "index `N` of the first value to keep, from 0; the length drops all values")
