@@ -122,6 +122,7 @@ func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
 		{"bench --rounds 0", "--rounds 0"},
 		{"bench growth --in-flight 2000", "--in-flight 2000"},
 		{"bench growth --turns -1", "--turns -1"},
+		{"bench growth --memory-limit 64MiB", "--memory-limit"},
 		{"bench growth --size 0", "--size 0"},
 		{"bench growth --commands 10 --every 20", "--every 20"},
 		{"bench growth --sessions 1,2000", "--sessions 2000"},

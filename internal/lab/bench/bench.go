@@ -13,6 +13,7 @@ import (
 
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/bench/usage"
+	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
@@ -103,7 +104,7 @@ func (o *Options) measure(ctx context.Context, inFlight, size int) (Cell, error)
 	limit := o.Duration + patience
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()
-	c, err := startRoles(ctx, filepath.Join(o.Dir, "cell"))
+	c, err := startRoles(ctx, cluster.Options{Dir: filepath.Join(o.Dir, "cell")})
 	if err != nil {
 		return cell, err
 	}

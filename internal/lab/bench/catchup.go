@@ -13,6 +13,7 @@ import (
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/local/servers"
 	"paxos/internal/sys/terminal"
 	"paxos/server/value"
 )
@@ -45,7 +46,7 @@ func RunCatchUp(ctx context.Context, o Options, entries uint64) (r CatchUpReport
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(o.Dir)) }()
-	c, err := startServers(ctx, o.Dir, 2)
+	c, err := startServers(ctx, servers.Options{Dir: o.Dir}, 2)
 	if err != nil {
 		return r, err
 	}

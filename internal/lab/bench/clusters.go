@@ -34,8 +34,9 @@ func TempDir(asked string) (string, error) {
 // roleCluster is three acceptors and a learner of the multicast roles. A proposer runs only during a load.
 type roleCluster struct{ *cluster.Cluster }
 
-func startRoles(ctx context.Context, dir string) (roleCluster, error) {
-	c, err := cluster.New(cluster.Options{Dir: dir, NoOutput: true})
+func startRoles(ctx context.Context, o cluster.Options) (roleCluster, error) {
+	o.NoOutput = true
+	c, err := cluster.New(o)
 	if err != nil {
 		return roleCluster{}, err
 	}
@@ -106,8 +107,8 @@ type listCluster struct {
 }
 
 // startServers starts the first count of three list servers, and waits until they accept appends.
-func startServers(ctx context.Context, dir string, count int) (_ *listCluster, err error) {
-	c, err := servers.New(servers.Options{Dir: dir})
+func startServers(ctx context.Context, o servers.Options, count int) (_ *listCluster, err error) {
+	c, err := servers.New(o)
 	if err != nil {
 		return nil, err
 	}

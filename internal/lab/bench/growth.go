@@ -11,6 +11,9 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/usage"
+	"paxos/internal/lab/local/cluster"
+	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/local/servers"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
@@ -30,7 +33,9 @@ type GrowthOptions struct {
 	SessionCommands uint64
 	// Retention is the policy of all clusters; the zero value keeps everything.
 	Retention listclient.Retention
-	Status    *terminal.Status // shows the progress; may be nil
+	// MemoryLimit is process.Spec.MemoryLimit of all processes of the clusters.
+	MemoryLimit uint64
+	Status      *terminal.Status // shows the progress; may be nil
 
 	newTestCluster func() growthCluster // replaces real clusters in tests
 }
@@ -38,12 +43,13 @@ type GrowthOptions struct {
 // GrowthReport is the result of RunGrowth: the cost of a
 // command over a long run, and with many open sessions.
 type GrowthReport struct {
-	Started   time.Time            `json:"started"`
-	InFlight  int                  `json:"in_flight"`
-	Bytes     int                  `json:"bytes"`
-	Retention listclient.Retention `json:"retention,omitzero"`
-	Long      []GrowthRun          `json:"long"`
-	Sessions  []GrowthRun          `json:"sessions"`
+	Started     time.Time            `json:"started"`
+	InFlight    int                  `json:"in_flight"`
+	Bytes       int                  `json:"bytes"`
+	Retention   listclient.Retention `json:"retention,omitzero"`
+	MemoryLimit uint64               `json:"memory_limit,omitempty"` // of each process, in bytes
+	Long        []GrowthRun          `json:"long"`
+	Sessions    []GrowthRun          `json:"sessions"`
 }
 
 // Kinds of clusters that RunGrowth measures.
@@ -66,6 +72,8 @@ type GrowthRun struct {
 	// DiskGrowth is the same ratio for the largest store, and MostDisk its peak in bytes.
 	DiskGrowth float64 `json:"disk_growth"`
 	MostDisk   int64   `json:"most_disk"`
+	// DataPerLimit is the size of the run's values divided by the memory limit, or 0 if there is none.
+	DataPerLimit float64 `json:"data_per_limit,omitempty"`
 	// BesideFresh is the CPU time per command after the run divided by that of a fresh
 	// cluster. Both clusters are up and are measured in turn, so that other load on
 	// the machine affects both. It is the median of Turns, or 0 if there are none.
@@ -101,7 +109,7 @@ func (s *Sample) Anon() (sum int64) {
 
 // RunGrowth measures the selected clusters one after another.
 func RunGrowth(ctx context.Context, o GrowthOptions) (r GrowthReport, err error) {
-	r = GrowthReport{Started: time.Now(), InFlight: o.InFlight, Bytes: o.Bytes, Retention: o.Retention}
+	r = GrowthReport{Started: time.Now(), InFlight: o.InFlight, Bytes: o.Bytes, Retention: o.Retention, MemoryLimit: o.MemoryLimit}
 	if o.Dir, err = TempDir(o.Dir); err != nil {
 		return r, err
 	}
@@ -131,11 +139,25 @@ type growthCluster interface {
 	open(ctx context.Context, o *GrowthOptions, sessions int) error
 	// load runs commands in one more session.
 	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error)
+	// Check returns an error if a process has ended by itself.
+	Check() error
 	Stop() error
 	Close()
 }
 
-func (o *GrowthOptions) start(ctx context.Context, what, dir string) (growthCluster, error) {
+// watch calls fail if a process of c ends by itself before ctx does. A load would not
+// notice the end of one list server, and would retry for long after the end of a majority.
+func watch(ctx context.Context, c growthCluster, fail context.CancelCauseFunc) {
+	for ctx.Err() == nil {
+		if err := c.Check(); err != nil {
+			fail(err)
+		}
+		time.Sleep(sampleEvery)
+	}
+}
+
+// start starts a cluster, and watches it until ctx ends.
+func (o *GrowthOptions) start(ctx context.Context, what, dir string, fail context.CancelCauseFunc) (growthCluster, error) {
 	if o.newTestCluster != nil {
 		return o.newTestCluster(), nil
 	}
@@ -145,12 +167,16 @@ func (o *GrowthOptions) start(ctx context.Context, what, dir string) (growthClus
 	}
 	var err error
 	if what == GrowthServers {
-		c, err = startServers(ctx, dir, 3)
+		c, err = startServers(ctx, servers.Options{Dir: dir, MemoryLimit: o.MemoryLimit}, 3)
 	} else {
-		c, err = startRoles(ctx, dir)
+		c, err = startRoles(ctx, cluster.Options{Dir: dir, MemoryLimit: o.MemoryLimit})
 	}
-	if err != nil || o.Retention == (listclient.Retention{}) {
-		return c, err
+	if err != nil {
+		return nil, err
+	}
+	go watch(ctx, c, fail)
+	if o.Retention == (listclient.Retention{}) {
+		return c, nil
 	}
 	if err := c.retain(ctx, o.Retention); err != nil {
 		c.Close()
@@ -166,7 +192,12 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	limit := patience + time.Duration(commands+uint64(turns)*o.Every)*time.Millisecond
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
 	defer func() {
+		if cause := context.Cause(ctx); errors.Is(cause, process.ErrMemoryLimit) {
+			err = cause // without the errors that follow from it
+		}
 		if err != nil {
 			err = fmt.Errorf("%s, %d sessions: %w", what, sessions, err)
 		}
@@ -175,7 +206,7 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	if err != nil {
 		return run, err
 	}
-	g, err := o.start(ctx, what, filepath.Join(dir, "long"))
+	g, err := o.start(ctx, what, filepath.Join(dir, "long"), fail)
 	if err != nil {
 		return run, err
 	}
@@ -191,27 +222,28 @@ func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, comm
 	run.CPUGrowth = growth(run.Samples, cpuOf)
 	run.AnonGrowth = growth(run.Samples, func(s *Sample) float64 { return float64(s.Anon()) })
 	run.DiskGrowth = growth(run.Samples, largestStore)
+	run.DataPerLimit = ratio(float64(commands)*float64(o.Bytes), float64(o.MemoryLimit))
 	for i := range run.Samples {
 		run.MostDisk = max(run.MostDisk, int64(largestStore(&run.Samples[i])))
 	}
 	if turns > 0 {
-		if run.Turns, err = o.compareWithFresh(ctx, g, what, filepath.Join(dir, "fresh"), turns); err != nil {
+		fresh, err := o.start(ctx, what, filepath.Join(dir, "fresh"), fail)
+		if err != nil {
+			return run, err
+		}
+		defer fresh.Close()
+		if run.Turns, err = o.compareWithFresh(ctx, g, fresh, turns); err != nil {
 			return run, err
 		}
 		run.BesideFresh = medianOf(run.Turns, func(t *Turn) float64 { return ratio(t.Here, t.Fresh) })
 	}
-	return run, errors.Join(g.Stop(), os.RemoveAll(dir))
+	return run, errors.Join(g.Check(), g.Stop(), os.RemoveAll(dir))
 }
 
 func cpuOf(s *Sample) float64 { return s.CPUSecondsPerMillion }
 
 // compareWithFresh measures here and a fresh cluster in turn. The first turn is warm-up.
-func (o *GrowthOptions) compareWithFresh(ctx context.Context, here growthCluster, what, dir string, count int) (turns []Turn, err error) {
-	fresh, err := o.start(ctx, what, dir)
-	if err != nil {
-		return nil, err
-	}
-	defer fresh.Close()
+func (o *GrowthOptions) compareWithFresh(ctx context.Context, here, fresh growthCluster, count int) (turns []Turn, err error) {
 	clusters := [2]growthCluster{here, fresh}
 	for i := range count + 1 {
 		var cost [2]float64
@@ -225,7 +257,7 @@ func (o *GrowthOptions) compareWithFresh(ctx context.Context, here growthCluster
 		}
 		turns = append(turns, Turn{Here: cost[0], Fresh: cost[1]})
 	}
-	return turns[1:], fresh.Stop()
+	return turns[1:], errors.Join(fresh.Check(), fresh.Stop())
 }
 
 // ratio returns 0 for an unknown ratio.

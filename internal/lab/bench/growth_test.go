@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/usage"
+	"paxos/internal/lab/local/process"
 )
 
 // costing returns samples with the given costs.
@@ -163,14 +164,16 @@ type played struct {
 	opened int
 	log    *[]string
 	ended  bool
+	failed error // of a process
 }
 
 func (p *played) open(_ context.Context, _ *GrowthOptions, sessions int) error {
 	p.opened = sessions
 	return nil
 }
-func (p *played) Stop() error { p.ended = true; return nil }
-func (p *played) Close()      { p.ended = true }
+func (p *played) Check() error { return p.failed }
+func (p *played) Stop() error  { p.ended = true; return nil }
+func (p *played) Close()       { p.ended = true }
 
 func (p *played) load(_ context.Context, _ *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
 	*p.log = append(*p.log, fmt.Sprint(commands, " at ", p.cost))
@@ -208,5 +211,36 @@ func TestAFactorThatWasNotMeasuredIsNotPrintedAsZero(t *testing.T) {
 	}
 	if got := text.String(); strings.Contains(got, " 0.00 ") || strings.Contains(got, "factor of 0.00") || !strings.Contains(got, "--commands") {
 		t.Errorf("printed:\n%s", got)
+	}
+}
+
+func TestTheReportGivesTheDataAsAMultipleOfTheMemoryLimit(t *testing.T) {
+	for limit, want := range map[uint64]float64{0: 0, 100 << 20: 2.5} {
+		o := GrowthOptions{Dir: t.TempDir(), Clusters: []string{GrowthRoles}, Commands: 250 << 10, Bytes: 1 << 10, MemoryLimit: limit}
+		o.newTestCluster = func() growthCluster { return &played{log: new([]string)} }
+		r, err := RunGrowth(t.Context(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.MemoryLimit != limit || r.Long[0].DataPerLimit != want {
+			t.Errorf("the data is %g times a limit of %d, want %g times %d", r.Long[0].DataPerLimit, r.MemoryLimit, want, limit)
+		}
+		var text strings.Builder
+		if err := r.WriteText(&text); err != nil {
+			t.Fatal(err)
+		}
+		for _, part := range []string{"memory limit", "limit of 100.0 MiB", "2.50 times the memory limit"} {
+			if strings.Contains(text.String(), part) != (limit > 0) {
+				t.Errorf("%q with a limit of %d:\n%s", part, limit, &text)
+			}
+		}
+	}
+}
+
+func TestARunFailsIfAProcessHasEndedAlthoughTheLoadHasNot(t *testing.T) {
+	o := GrowthOptions{Dir: t.TempDir()}
+	o.newTestCluster = func() growthCluster { return &played{log: new([]string), failed: process.ErrMemoryLimit} }
+	if _, err := o.one(t.Context(), GrowthServers, 1, 10, 0); !errors.Is(err, process.ErrMemoryLimit) {
+		t.Errorf("error %v", err)
 	}
 }

@@ -25,6 +25,9 @@ func (r *GrowthReport) WriteText(w io.Writer) error {
 	if most := r.Retention.MaxEntries; most > 0 {
 		fmt.Fprintf(w, "The list retains at most %s values.\n", terminal.Number(most))
 	}
+	if r.MemoryLimit > 0 {
+		fmt.Fprintf(w, "Each process has a memory limit of %.1f MiB (RLIMIT_DATA).\n", mib(int64(r.MemoryLimit)))
+	}
 	for i := range r.Long {
 		if err := r.Long[i].writeText(w); err != nil {
 			return err
@@ -59,6 +62,9 @@ func (g *GrowthRun) writeText(w io.Writer) error {
 	fmt.Fprintf(w, "\n%s, %s commands: CPU time per command grows by %s, anonymous memory by %s.\n",
 		g.What, terminal.Number(int(g.Commands)), factor(g.CPUGrowth), factor(g.AnonGrowth))
 	fmt.Fprintf(w, "The largest store grows by %s, and takes at most %.0f MiB.\n", factor(g.DiskGrowth), mib(g.MostDisk))
+	if g.DataPerLimit > 0 {
+		fmt.Fprintf(w, "The appended values amount to %.2f times the memory limit.\n", g.DataPerLimit)
+	}
 	if g.CPUGrowth == 0 {
 		fmt.Fprintln(w, "The samples are too few or too short: raise --commands, or change --every.")
 	}

@@ -15,6 +15,7 @@ import (
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/bench/rawhttp"
 	"paxos/internal/lab/bench/usage"
+	"paxos/internal/lab/local/servers"
 	"paxos/server/value"
 )
 
@@ -66,7 +67,7 @@ func RunServers(ctx context.Context, o Options, size int) (r ServerReport, err e
 	if r.Machine, err = probe(o.Dir); err != nil {
 		return r, err
 	}
-	c, err := startServers(ctx, o.Dir, 3)
+	c, err := startServers(ctx, servers.Options{Dir: o.Dir}, 3)
 	if err != nil {
 		return r, err
 	}

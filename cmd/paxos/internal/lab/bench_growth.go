@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/lab/bench"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
@@ -43,9 +45,17 @@ Compare CPU time and memory: rates and latencies also depend on other load.
 10,000,000 commands of 64 bytes need about 4 GB of disk space.
 
 With --retain-bytes or --retain-entries, all clusters have that retention policy. Disk,
-memory and CPU time must then stay flat, however much passes through the list.`,
+memory and CPU time must then stay flat, however much passes through the list.
+
+With --memory-limit, Linux refuses each process of a cluster more memory than that, and
+the report gives the size of the values as a multiple of it. The limit (RLIMIT_DATA) needs
+no root. It covers the heap and the stacks of threads, used or not, but not the page cache.
+The Go runtime takes 64 MiB of it at the start. The run fails if a process reaches it.`,
 		Example: `  nice paxos bench growth --plots plots
   paxos bench growth --commands 1000000 --every 50000 --only servers --sessions 0 --json
+
+  # 10 times the memory limit
+  paxos bench growth --memory-limit 256MiB --size 1024 --commands 2000000 --sessions 0 --turns 0
 
   # 20 times the retained size
   paxos bench growth --retain-bytes 100MiB --size 1024 --commands 2048000 --every 51200 --sessions 0 --turns 0`,
@@ -64,6 +74,7 @@ memory and CPU time must then stay flat, however much passes through the list.`,
 	flags.Uint64Var(&f.SessionCommands, "session-commands", 1_000_000, "number `N` of commands in each run with --sessions")
 	flags.Var((*cli.SizeLimit)(&f.Retention.MaxBytes), "retain-bytes", "retain values of at most this `SIZE`, such as 100MiB; 0: no limit")
 	flags.Uint64Var(&f.Retention.MaxEntries, "retain-entries", 0, "retain at most `N` values; 0: no limit")
+	flags.Var((*cli.SizeLimit)(&f.MemoryLimit), "memory-limit", "limit the memory of each process to this `SIZE`, such as 256MiB; 0: no limit")
 	flags.StringVar(&f.only, "only", "", "measure only `WHAT`: roles or servers (default: both)")
 	flags.StringVar(&f.plots, "plots", "", "write SVG plots to `DIR`")
 	flags.StringVar(&f.Dir, "data-dir", "", "`DIR` for the stores, on a disk (default: TMPDIR or /var/tmp)")
@@ -84,6 +95,9 @@ func (f *growthFlags) run(cmd *cobra.Command, _ []string) error {
 	f.Status = terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := bench.RunGrowth(cmd.Context(), f.GrowthOptions)
 	f.Status.Clear()
+	if errors.Is(err, process.ErrMemoryLimit) {
+		return fmt.Errorf("%w at the limit of %s; raise --memory-limit, or lower --in-flight, --size or --sessions", err, cli.BytesText(int64(f.MemoryLimit)))
+	}
 	if err != nil {
 		return err
 	}
@@ -111,6 +125,9 @@ func (f *growthFlags) check() error {
 		return fmt.Errorf("--turns %d: want at least 0", f.Turns)
 	case f.only != "" && !slices.Contains(GrowthClusters, f.only):
 		return fmt.Errorf("--only %q: want one of %s", f.only, strings.Join(GrowthClusters, ", "))
+	}
+	if err := process.CheckMemoryLimit(f.MemoryLimit); err != nil {
+		return fmt.Errorf("--memory-limit: %w", err)
 	}
 	f.Sessions = slices.DeleteFunc(f.Sessions, func(n int) bool { return n == 0 })
 	for _, n := range f.Sessions {

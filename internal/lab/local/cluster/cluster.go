@@ -26,6 +26,8 @@ type Options struct {
 	Interface string
 	// Args are passed to every role.
 	Args []string
+	// MemoryLimit is process.Spec.MemoryLimit of every role.
+	MemoryLimit uint64
 	// NoReserve lets acceptors and learners use all free space.
 	NoReserve bool
 	// NoOutput discards the learners' output, which would
@@ -121,6 +123,8 @@ func (c *Cluster) Spec(role protocol.Role, id int, args ...string) process.Spec 
 		Args:   []string{role.String(), "--id", strconv.Itoa(id), "--config", c.ConfigPath(), "--log-json"},
 		Log:    c.LogPath(role, id),
 		Output: c.OutputPath(role, id), // truncated: a learner starts again at the first value
+
+		MemoryLimit: c.options.MemoryLimit,
 	}
 	if role == protocol.RoleClient {
 		s.Input, s.Task = true, true

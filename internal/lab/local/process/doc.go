@@ -3,6 +3,7 @@
 //
 //   - process.go: one process: start, kill -9, pause, stop, and the end of its log;
 //   - set.go: all children of one parent, watched and stopped together;
+//   - memory.go: the limit on the memory of a process;
 //   - usage.go: CPU time and memory, from /proc;
 //   - child_*.go, namespaces_other.go: what differs between operating systems.
 //

@@ -31,6 +31,8 @@ type Spec struct {
 	// Within, if not empty, is a command that executes the one appended
 	// to it under the same process ID, like `ip netns exec NAME`.
 	Within []string
+	// MemoryLimit, if not 0, limits the private writable memory of the process (RLIMIT_DATA), in bytes.
+	MemoryLimit uint64
 	// NewNetwork starts the process in its own, empty network namespace, which requires root.
 	NewNetwork bool
 	// NewMounts starts the process in its own copy of the mount namespace, which requires root.
@@ -68,7 +70,11 @@ func (s Spec) openOutputs() (stdout, stderr *os.File, err error) {
 }
 
 func start(s Spec, jobs chan<- func()) (*Process, error) {
-	line := slices.Concat(s.Within, []string{s.Binary}, s.Args)
+	limit, err := s.limitMemory()
+	if err != nil {
+		return nil, err
+	}
+	line := slices.Concat(s.Within, limit, []string{s.Binary}, s.Args)
 	// The file `identity` is written last: a store without it has never voted.
 	if _, err := os.Stat(filepath.Join(s.Store, "identity")); errors.Is(err, os.ErrNotExist) {
 		line = append(line, s.Init...)
@@ -197,11 +203,14 @@ func (p *Process) Ended() bool {
 }
 
 // Err waits for the end of the process. It returns nil if the exit
-// code was 0, and otherwise an error that quotes the end of the log.
+// code was 0, and otherwise ErrMemoryLimit or an error that quotes the end of the log.
 func (p *Process) Err() error {
 	<-p.done
 	if p.err == nil {
 		return nil
+	}
+	if p.reachedMemoryLimit() {
+		return fmt.Errorf("%s: %w", p, ErrMemoryLimit)
 	}
 	return fmt.Errorf("%s: %w%s", p, p.err, p.LogTail())
 }

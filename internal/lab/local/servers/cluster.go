@@ -39,6 +39,8 @@ type Options struct {
 	Binary string
 	// Args are passed to every server.
 	Args []string
+	// MemoryLimit is process.Spec.MemoryLimit of every server.
+	MemoryLimit uint64
 	// Network, if not nil, is where the servers run instead of this
 	// host's own network. The caller must close it after the cluster.
 	Network *Network
@@ -211,6 +213,8 @@ func (c *Cluster) Spec(i int, args ...string) process.Spec {
 		Store:  c.DataDir(i),
 		Init:   []string{"--init"},
 		Log:    c.LogPath(i),
+
+		MemoryLimit: c.options.MemoryLimit,
 	}
 	if i > len(c.servers) {
 		s.Init = []string{"--join"} // it gets the name from the cluster
