@@ -54,7 +54,7 @@ The Go runtime takes 64 MiB of it at the start. The run fails if a process reach
 		Example: `  nice paxos bench growth --plots plots
   paxos bench growth --commands 1000000 --every 50000 --only servers --sessions 0 --json
 
-  # 10 times the memory limit
+  # 7.6 times the memory limit
   paxos bench growth --memory-limit 256MiB --size 1024 --commands 2000000 --sessions 0 --turns 0
 
   # 20 times the retained size
