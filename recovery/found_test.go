@@ -378,3 +378,25 @@ func TestANewClusterAdvisesToLeaveOutOnlyAnEmptyStore(t *testing.T) {
 		}
 	}
 }
+
+func TestOfTwoEqualListsTheOneThatCanBeReplacedIsUsed(t *testing.T) {
+	var s Survivors
+	for id := range protocol.NodeID(2) {
+		dir := t.TempDir()
+		makeStore(t, dir, id+1, 32)
+		f, err := Take(dir)
+		must(t, err)
+		defer f.Close()
+		s.Folders = append(s.Folders, f)
+	}
+	readOnly := errors.New("read-only")
+	s.Folders[0].unwritable = readOnly
+	must(t, s.Look(&Plan{}))
+	defer s.Close()
+	if _, best := s.Best(); best != s.Folders[1] {
+		t.Errorf("%s is used", best.dir)
+	}
+	if _, err := s.Folders[0].Swap(time.Now(), &Plan{}, nil); !errors.Is(err, readOnly) {
+		t.Errorf("a read-only store is replaced: %v", err)
+	}
+}
