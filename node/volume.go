@@ -40,7 +40,7 @@ func (o *Options) onDisk() bool {
 }
 
 // warnIfLogIsElsewhere logs a warning if the folder of the log is a link to another volume, or a mount point.
-// Free space is measured only in the data folder, and a rebuild renames the log, which fails across volumes.
+// Free space is measured only in the data folder, and a rebuild renames the log, which fails for a mount point.
 func (o *Options) warnIfLogIsElsewhere() {
 	if !o.onDisk() {
 		return

@@ -200,7 +200,7 @@ func trimmedFailure(err error) error {
 	if !errors.Is(err, list.ErrTrimmed) {
 		return err
 	}
-	return cli.Fail(cli.ExitTrimmed, fmt.Errorf("%w; run the command again, or stop the node first", err))
+	return cli.Fail(cli.ExitTrimmed, fmt.Errorf("%w; read the list from the running cluster, or stop the node first", err))
 }
 
 // end flushes the output. It returns an error with cli.ExitCorrupt if anything was damaged.

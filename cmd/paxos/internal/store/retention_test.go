@@ -118,7 +118,7 @@ func TestALowerSizeNeedsConsentWhateverTheEstimateIs(t *testing.T) {
 	for want, size := range map[string]*sizeEstimate{
 		"the oldest values, if the list exceeds the new size":                                nil,
 		"probably no values at present; the oldest values, if the list exceeds the new size": {bytes: 2048},
-		"about 920 of 1,000 values (92.0 %), the oldest":                                     {bytes: 2048, dropped: 920},
+		"about 920 of 1,000 values (92.0 %), the oldest, for the new size":                   {bytes: 2048, dropped: 920},
 	} {
 		p := planRetention(now, listclient.Retention{MaxBytes: 4000}, size)
 		if !slices.Equal(p.Lost, []string{want}) || slices.Contains(p.Found, "the retained values take about 2.0 KiB") != (size != nil) {
