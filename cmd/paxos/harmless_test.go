@@ -95,8 +95,11 @@ func TestReadersAndTheSourcesOfARepairNeedOnlyTheRightToRead(t *testing.T) {
 	members := list.FirstMembers([]protocol.Member{{ID: 1, Address: "127.0.0.1:1"}, {ID: 2, Address: "127.0.0.1:2"}, {ID: 3, Address: "127.0.0.1:3"}})
 	makeStoreOf(t, source, protocol.RoleServer, list.Options{Members: members})
 	makeStoreOf(t, target, protocol.RoleServer, list.Options{Members: members})
+	copied := filepath.Join(top, "copy")
+	ok(t, errors.Join(os.CopyFS(copied, os.DirFS(source)), os.Remove(filepath.Join(copied, storage.LockName))))
 	asOwner(t, top)
 	withoutWriting(t, source)
+	withoutWriting(t, copied)
 
 	if out := given(t, "", "export", source); strings.Count(out, "value\n") != 3000 {
 		t.Errorf("exported %d bytes", len(out))
@@ -110,6 +113,8 @@ func TestReadersAndTheSourcesOfARepairNeedOnlyTheRightToRead(t *testing.T) {
 	ok(t, err)
 	failsWith(t, cli.ExitRefused, rebuild, "stop the process that uses it")
 	ok(t, held.Close())
+
+	given(t, "", "repair", "rebuild", target, "--from", copied, "--id", "5", "--yes")
 
 	// A folder that would get the new store is refused before the question.
 	failsWith(t, cli.ExitRefused, []string{"repair", "new-cluster", source, "--node", "127.0.0.1:2", "--dry-run"}, "copy the folder")
