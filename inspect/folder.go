@@ -107,6 +107,9 @@ func (f *Folder) open() error {
 	if err := cmp.Or(identityErr, pinErr); err != nil {
 		return err
 	}
+	if f.host != nil { // a busy process drops segments while it prepares the pin
+		f.segments = listSegments(f.dir)
+	}
 	if err := f.openDatabase(); err != nil {
 		return err
 	}

@@ -45,15 +45,22 @@ func takeStamps(dir string) (s stamps, segments []uint64) {
 	s.identity = s.of(datadir.Identity)
 	s.checkpoint = s.ofCheckpoint()
 	s.log = s.ofLog()                                                      // before the listing, so that it shows any segment that the listing misses
+	if segments = listSegments(dir); len(segments) > 0 {
+		s.lastSegment = wal.SegmentPath(filepath.Join(dir, datadir.Log), segments[len(segments)-1])
+	}
+	s.log.lastSegment = stampOf(s.lastSegment)
+	return s, segments
+}
+
+// listSegments returns the numbers of the segments of the store in dir, ascending.
+func listSegments(dir string) (segments []uint64) {
 	files, _ := wal.Files(regularFiles{}, filepath.Join(dir, datadir.Log)) // reading the log reports an error
 	for _, file := range files {
 		if !file.Spare {
 			segments = append(segments, file.Segment)
-			s.lastSegment = file.Path
 		}
 	}
-	s.log.lastSegment = stampOf(s.lastSegment)
-	return s, segments
+	return segments
 }
 
 func (s *stamps) identityChanged() bool { return s.of(datadir.Identity) != s.identity }
