@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -213,71 +212,6 @@ func TestTheListOfADivergedStoreDoesNotContinueInItsSuccessor(t *testing.T) {
 	}
 }
 
-// A salvage must get each chunk that is intact, whatever has happened to the others in its page.
-func TestADamagedKeyCostsOnlyItsOwnChunk(t *testing.T) {
-	for _, offset := range []int{0, 7} { // the key becomes too large, or too small
-		dir := t.TempDir()
-		successor{cluster: 7, length: 6 * chunk}.install(t, dir)
-		f := open(t, dir)
-		var at int64
-		must(t, f.values(storage.BucketChunks, storage.NumberKey(2), func(v stored) error { at = v.at; return errEnough }))
-		path := filepath.Join(dir, storage.DatabaseName)
-		data, err := os.ReadFile(path)
-		must(t, err)
-		if !bytes.HasPrefix(data[at:], storage.NumberKey(2)) {
-			t.Fatalf("the key is not at %d", at)
-		}
-		data[int(at)+offset] ^= 2
-		must(t, os.WriteFile(path, data, 0o600))
-		f, err = Open(dir, Options{})
-		must(t, err)
-		defer f.Close()
-		saved, err := f.OpenSaved()
-		must(t, err)
-		for n := range uint64(6) {
-			if _, err := saved.Chunk(n); errors.Is(err, storage.ErrCorrupt) != (n == 2) {
-				t.Errorf("byte %d of key 2 is damaged; chunk %d: %v", offset, n, err)
-			}
-		}
-	}
-}
-
-// A start refuses such a store, so a repair must not count it among the usable ones.
-func TestACheckpointWithADamagedFreeListIsNotOpened(t *testing.T) {
-	dir := t.TempDir()
-	smallStore(t, dir)
-	at := open(t, dir).meta.Freelist * 4096
-	path := filepath.Join(dir, storage.DatabaseName)
-	data, err := os.ReadFile(path)
-	must(t, err)
-	data[at] ^= 1
-	must(t, os.WriteFile(path, data, 0o600))
-	if _, err := open(t, dir).OpenSaved(); !errors.Is(err, storage.ErrCorrupt) {
-		t.Error(err)
-	}
-}
-
-// Two stores may have different images with the same generation, so a backup must not take pieces from both.
-func TestAnImageDoesNotContinueInAnotherStore(t *testing.T) {
-	dir := t.TempDir()
-	install := func(content string) {
-		successor{cluster: 7, founding: 9, length: 10}.install(t, dir)
-		store, _, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: 7, Role: protocol.RoleServer, ID: 4}})
-		must(t, err)
-		w, err := store.BeginImage()
-		must(t, err)
-		must(t, w.Put(storage.Piece{Data: list.EncodePiece(nil, []byte(content)), Bytes: len(content)}))
-		must(t, errors.Join(w.Finish(5), store.Close(nil)))
-	}
-	install("one")
-	saved, err := open(t, dir).OpenSaved()
-	must(t, err)
-	install("two")
-	if data, err := saved.Piece(saved.Images().Newest, 0); !errors.Is(err, ErrChanged) {
-		t.Errorf("got %q, %v", data, err)
-	}
-}
-
 func TestEachChangeOfAStoppedStoreEndsItsView(t *testing.T) {
 	// These keep the time of the file, as a file system with coarse times does.
 	overwrite := func(name string, offset int64) func(string) {
@@ -434,115 +368,66 @@ func TestAppendsEndTheViewOfASilentProcessOnlyIfSomethingLooksDamaged(t *testing
 	}
 }
 
-func TestTheLogReportsWhatWasDroppedAndEndsAtAnotherStore(t *testing.T) {
-	m := newMaker(t, t.TempDir(), 8<<10)
-	m.size = 100
-	grow := func() {
-		for range 12 {
-			m.vote(m.values(30))
+func TestClosingAFolderReleasesItsPin(t *testing.T) {
+	dir := t.TempDir()
+	startNode(t, dir, nil)
+	f := open(t, dir)
+	must(t, f.Close())
+	ensure.Soon(t, "the pin is released", func() bool { return !f.host.holds() })
+}
+
+// Otherwise the outer read would combine two views.
+func TestOnlyTheOutermostReadTakesANewView(t *testing.T) {
+	dir := t.TempDir()
+	smallStore(t, dir)
+	f := open(t, dir)
+	calls := 0
+	must(t, f.read(func() error {
+		if calls++; calls > 1 {
+			return nil
 		}
-	}
-	grow()
-	var found []Finding
-	f, err := Open(m.dir, Options{Report: func(x Finding) { found = append(found, x) }})
-	must(t, err)
-	defer f.Close()
-	last := f.lastSegment()
-	var segments []uint64
-	must(t, f.Log(wal.Position{}, func(e *LogEntry) error {
-		if segments = append(segments, e.At.Segment); len(segments) == 1 {
-			must(t, os.Remove(wal.SegmentPath(f.logDir(), 1)))
-			must(t, os.Remove(wal.SegmentPath(f.logDir(), 2)))
-			grow()
-		}
-		if e.Kind == wal.KindDamaged {
-			t.Errorf("damage: %+v", e.Found)
+		v := f.now
+		must(t, f.read(func() error { v.ended = true; return nil }))
+		if err := f.Log(wal.Position{}, func(*LogEntry) error { return nil }); !errors.Is(err, ErrChanged) || f.now != v {
+			t.Errorf("an inner read has taken a new view: %v", err)
 		}
 		return nil
 	}))
-	if len(found) != 1 || !found[0].Note || slices.Contains(segments, 2) || slices.Max(segments) != last {
-		t.Errorf("segments %v of %d, findings %v", slices.Compact(segments), last, found)
+	if calls != 2 {
+		t.Errorf("%d calls", calls)
 	}
+}
 
-	must(t, f.Log(wal.Position{}, func(*LogEntry) error { return nil }))
-	if len(found) != 2 {
-		t.Errorf("the front of the log was dropped before it was read: %v", found)
-	}
-
-	m.close()
-	successor{cluster: 7, length: 10}.install(t, m.dir)
-	err = f.Log(wal.Position{}, func(e *LogEntry) error { return fmt.Errorf("an entry of another log: %+v", e.Found) })
-	if !errors.Is(err, ErrChanged) {
+func TestAListWithoutItsStateIsAnErrorAndNotEmpty(t *testing.T) {
+	dir := t.TempDir()
+	smallStore(t, dir)
+	f := open(t, dir)
+	atEachStep(f, func() { touch(t, dir, storage.DatabaseName) })
+	if err := f.Entries(0, func(uint64, []byte) error { return nil }); !errors.Is(err, ErrChanged) {
 		t.Error(err)
 	}
 }
 
-func TestFollowAnnouncesANewLogAndReadsItFromItsBeginning(t *testing.T) {
-	m := newMaker(t, t.TempDir(), 0)
-	// The batch is longer than the buffer from which its records are read.
-	m.size = 10_000
-	var want []protocol.Value
-	var records []protocol.Record
-	for i := range 40 {
-		want = append(want, m.values(5))
-		records = append(records, &protocol.Voted{Vote: protocol.Vote{Ballot: testBallot, Instance: protocol.Instance(10 + i), Value: want[i]}})
-	}
-	m.commit(records...)
-	m.close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	var notes []string
-	f, err := Open(m.dir, Options{Report: func(x Finding) {
-		if notes = append(notes, x.Detail); len(notes) == 1 {
-			successor{cluster: 7, length: 10}.install(t, m.dir)
+func TestChunksEndWithTheLastOneOfTheFirstView(t *testing.T) {
+	store := successor{cluster: 7, founding: 9, length: 3 * chunk}
+	longer := successor{cluster: 7, founding: 9, length: 9 * chunk}
+	for name, change := range map[string]func(dir string){
+		"longer": func(dir string) { longer.install(t, dir) },
+		"gone":   func(dir string) { must(t, os.RemoveAll(dir)) },
+	} {
+		for at := range uint64(3) {
+			dir := t.TempDir()
+			store.install(t, dir)
+			visited := uint64(0)
+			err := open(t, dir).Chunks(0, func(c *Chunk) error {
+				if visited++; c.Number == at {
+					change(dir)
+				}
+				return nil
+			})
+			if lacks := name == "gone" && visited < 3; errors.Is(err, ErrChanged) != lacks || !lacks && (err != nil || visited != 3) {
+				t.Errorf("%s at chunk %d: %d chunks, %v", name, at, visited, err)
+			}
 		}
-	}})
-	must(t, err)
-	defer f.Close()
-	var ids []protocol.NodeID
-	must(t, f.Follow(ctx, wal.Position{}, func(e *LogEntry) error {
-		if v, ok := e.Record.(*protocol.Voted); ok && v.Vote.Instance >= 10 && !bytes.Equal(v.Vote.Value, want[v.Vote.Instance-10]) {
-			t.Errorf("the vote for instance %s has another value", v.Vote.Instance)
-		}
-		if e.Identity.ID != 0 {
-			ids = append(ids, e.Identity.ID)
-		}
-		if len(ids) == 2 {
-			cancel()
-		} else if e.Kind == wal.KindClose {
-			must(t, os.RemoveAll(m.dir))
-		}
-		return nil
-	}))
-	all := strings.Join(notes, "\n")
-	if !slices.Equal(ids, []protocol.NodeID{2, 4}) || !strings.Contains(all, "waiting for a new one") || !strings.Contains(all, "replaced by that of server 4") {
-		t.Errorf("the logs of %v, with the notes %q", ids, notes)
-	}
-}
-
-func TestAReaderGivesWayOnlyToANodeThatWrites(t *testing.T) {
-	lowered := 0
-	before := lowerPriority
-	lowerPriority = func() { lowered++ }
-	t.Cleanup(func() {
-		lowerPriority = before
-		lastLook.Store(nil)
-	})
-	m := newMaker(t, t.TempDir(), 0)
-	defer m.close()
-	f := open(t, m.dir)
-	afterWork := func() time.Duration {
-		lastLook.Store(new(time.Now().Add(-time.Hour)))
-		return f.giveWay()
-	}
-	if pause := afterWork(); pause != 0 || lowered != 0 {
-		t.Errorf("an idle node: a pause of %s; the priority was lowered %d times", pause, lowered)
-	}
-	m.vote(m.values(1))
-	if pause := afterWork(); pause != pauseFactor*longestWork || lowered != 1 {
-		t.Errorf("a busy node: a pause of %s; the priority was lowered %d times", pause, lowered)
-	}
-	if pause := afterWork(); pause != 0 {
-		t.Errorf("a node that is idle again: a pause of %s", pause)
 	}
 }

@@ -28,16 +28,23 @@ func (w *world) releaseSpace(t *testing.T) {
 	}
 }
 
-func TestTheSpaceOfDroppedChunksComesBack(t *testing.T) {
-	needs.Linux(t, "only Linux punches holes")
-	const count, dropped, size = 40, 36, 256 << 10
+// onDiskWithChunks returns a store on disk whose checkpoint has count chunks of size bytes.
+func onDiskWithChunks(t *testing.T, count uint64, size int) (*world, Checkpoint) {
+	t.Helper()
 	w := onDisk(t, t.TempDir())
 	c := w.freeze(1)
-	for n := range uint64(count) {
+	for n := range count {
 		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, size)})
 	}
 	c.ChunkCount = count
 	must(t, w.store.Checkpoint(c))
+	return w, c
+}
+
+func TestTheSpaceOfDroppedChunksComesBack(t *testing.T) {
+	needs.Linux(t, "only Linux punches holes")
+	const count, dropped, size = 40, 36, 256 << 10
+	w, c := onDiskWithChunks(t, count, size)
 	w.dropChunks(t, dropped)
 	if w.releaseSpace(t); w.store.Stats().DatabaseBytes < count*size {
 		t.Errorf("%d bytes are left: the slack was released", w.store.Stats().DatabaseBytes)
@@ -99,13 +106,7 @@ func TestLimitLogOnlyLowersTheLimit(t *testing.T) {
 func TestAPinDoesNotKeepATrimFromFreeingAFullDisk(t *testing.T) {
 	needs.Linux(t, "only Linux punches holes")
 	const count, dropped, size = 40, 36, 256 << 10
-	w := onDisk(t, t.TempDir())
-	c := w.freeze(1)
-	for n := range uint64(count) {
-		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, size)})
-	}
-	c.ChunkCount = count
-	must(t, w.store.Checkpoint(c))
+	w, _ := onDiskWithChunks(t, count, size)
 	_, err := w.store.Pin()
 	must(t, err)
 	must(t, w.store.FreeSpares()) // the disk is nearly full
