@@ -44,7 +44,7 @@ func takeStamps(dir string) (s stamps, segments []uint64) {
 	s.dir = dir
 	s.identity = s.of(datadir.Identity)
 	s.checkpoint = s.ofCheckpoint()
-	s.log = s.ofLog()                                                      // before the listing, so that it shows any segment that the listing misses
+	s.log = s.ofLog() // before the listing, so that it shows any segment that the listing misses
 	if segments = listSegments(dir); len(segments) > 0 {
 		s.lastSegment = wal.SegmentPath(filepath.Join(dir, datadir.Log), segments[len(segments)-1])
 	}
