@@ -43,7 +43,9 @@ func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T)
 		}
 		repair, err := recovery.Take(acceptor)
 		ok(t, err)
-		ends(t, cli.ExitRefused, "stop the process", "export", acceptor)
+		if got := given(t, "", "export", acceptor); got != want {
+			t.Errorf("beside the lock of a repair, the export has %.50q", got)
+		}
 		ok(t, repair.Close())
 		r.start(protocol.RoleLearner, 1)
 		if got := r.printed(1, count); got != want {
