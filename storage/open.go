@@ -55,7 +55,7 @@ type Options struct {
 	Sync func(vfs.File) error
 	// Journal, if not nil, shares the log's syncs with other stores; see wal.Options.
 	Journal *wal.Journal
-	// Pinned is for OpenSaved: OpenDB opens a view of the store of a running process, so the log is complete without its journal.
+	// Pinned is for OpenSaved: OpenDB opens a view that a running process has pinned, so the log is complete without its journal.
 	Pinned bool
 	// OnEnd, if not nil, is called once with the error that ended the store (rule 9), whichever
 	// call met it. The caller must then stop the process. OnEnd must not block or call the store.

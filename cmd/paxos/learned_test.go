@@ -43,7 +43,7 @@ func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T)
 		}
 		repair, err := recovery.Take(acceptor)
 		ok(t, err)
-		if got := given(t, "", "export", acceptor); got != want {
+		if got := given(t, "\n", "export", acceptor); got != want { // with an input, it runs in another process
 			t.Errorf("beside the lock of a repair, the export has %.50q", got)
 		}
 		ok(t, repair.Close())
