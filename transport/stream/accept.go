@@ -7,10 +7,7 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
-
-	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/sys/httpx/response"
 	"paxos/protocol"
@@ -46,7 +43,7 @@ func (t *Transport) accept(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		t.counters.ReceiveError()
 		conn.Close()
-		t.warnings.warn(t.options.Log, "rejected a peer's connection", "peer", from, "remote", r.RemoteAddr, "error", err)
+		t.warnings.Warn(t.options.Log, "rejected a peer's connection", "peer", from, "remote", r.RemoteAddr, "error", err)
 	}
 }
 
@@ -106,7 +103,7 @@ func hasToken(h http.Header, name, token string) bool {
 
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, no *refusal) {
 	if no.status != http.StatusServiceUnavailable {
-		t.warnings.warn(t.options.Log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "code", no.code, "reason", no.message)
+		t.warnings.Warn(t.options.Log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "code", no.code, "reason", no.message)
 	}
 	if r.ContentLength != 0 { // otherwise the HTTP server waits for the body before it responds
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now())
@@ -145,26 +142,4 @@ func (t *Transport) admit(from protocol.NodeID, conn net.Conn, header http.Heade
 		conn.Close() // the duplicate keeps the connection open
 	}
 	return nil
-}
-
-// logInterval is the minimum interval between two messages of a limiter.
-const logInterval = time.Second
-
-// limiter limits log messages that unauthenticated clients can cause to one per second.
-type limiter struct {
-	mu   sync.Mutex
-	last time.Time
-	kept int // number of messages suppressed since last
-}
-
-func (l *limiter) warn(log hclog.Logger, message string, args ...any) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now := time.Now()
-	if !l.last.IsZero() && now.Sub(l.last) < logInterval {
-		l.kept++
-		return
-	}
-	log.Warn(message, append(args, "others_not_logged", l.kept)...)
-	l.last, l.kept = now, 0
 }

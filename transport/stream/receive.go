@@ -95,7 +95,7 @@ func (t *Transport) lost(in *incoming, err error) {
 		t.options.Log.Debug("a peer's connection to this server ended", "peer", in.from, "error", err)
 		return
 	}
-	t.warnings.warn(t.options.Log, "closed a peer's connection after a malformed frame", "peer", in.from, "error", err)
+	t.warnings.Warn(t.options.Log, "closed a peer's connection after a malformed frame", "peer", in.from, "error", err)
 }
 
 // addIncoming adds conn as the connection for receiving from a peer, and replaces an earlier one.

@@ -41,7 +41,7 @@ type Transport struct {
 	options  Options
 	times    times // set before the first peer starts
 	counters transport.Counters
-	warnings limiter
+	warnings logger.Limiter
 	logOwner logger.Owner
 	failure  error // error of New; Receive returns it
 
