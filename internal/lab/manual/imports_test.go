@@ -23,8 +23,9 @@ var layers = []struct {
 	}},
 	{"runtime", []string{"node", "inspect"}},
 	{"interfaces", []string{"engine", "server", "internal/peers",
-		"recovery/backup", // engines and servers write backups
-		"play/page",       // the server's page shares its style and script
+		"recovery/backup",      // engines and servers write backups
+		"internal/sys/lenient", // it makes values
+		"play/page",            // the server's page shares its style and script
 	}},
 	{"operations", []string{"recovery", "examples"}},
 	{"local clusters", []string{"internal/lab/local"}},
