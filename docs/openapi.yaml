@@ -164,11 +164,17 @@ paths:
       operationId: appendPlain
       summary: Append plain values in their order, as log shippers send them.
       description: >
-        The body is UTF-8, has up to 10 MiB after decompression, and is checked before anything is appended.
+        The body is UTF-8, has up to 12 MiB after decompression, and is checked before anything is appended.
         It is appended in parts, each with the whole timeout. After an unknown outcome, its first values
         may be in the list, and a retry appends them again.
       parameters:
         - {name: Content-Encoding, in: header, schema: {type: string, enum: [gzip, identity]}}
+        - name: lenient
+          in: query
+          description: >
+            Keep a line or an element that cannot be a value as text, with invalid bytes
+            escaped, and in several values if it is too long. Malformed JSON is still refused.
+          schema: {type: boolean, default: false}
         - $ref: "#/components/parameters/timeout"
         - $ref: "#/components/parameters/cluster"
         - $ref: "#/components/parameters/founding"
@@ -179,6 +185,8 @@ paths:
             schema: {description: "an array of values, or one value of another kind"}
           application/x-ndjson:
             schema: {type: string, description: a JSON value on each line that is not blank}
+          application/jsonl:
+            schema: {type: string, description: the same as application/x-ndjson}
           text/plain:
             schema: {type: string, description: each line becomes a string}
       responses:
@@ -192,6 +200,7 @@ paths:
                 required: [count]
                 properties:
                   count: {type: integer, format: int64, description: the number of values}
+                  changed: {type: integer, format: int64, description: "with lenient: the lines or elements that were kept as text"}
         default: {$ref: "#/components/responses/Failure"}
 
   /v1/list/length:

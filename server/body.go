@@ -21,8 +21,9 @@ const smallBody = 4 << 10
 // needs less than half of the default, and a sender that trickles cannot hold memory for ever.
 const bodyPart = 32 << 10
 
-// bulkShare divides the limit of Server.bodies for bulk requests. Otherwise a few of them would lock other appends out.
-const bulkShare = 3
+// bulkEighths is how much of Server.bodies bulk requests may use. Otherwise a few of
+// them would lock other appends out. By default, two of the largest bodies fit.
+const bulkEighths = 3
 
 // budget limits a resource that many requests share, such as the memory for bodies.
 type budget struct {
@@ -108,7 +109,7 @@ func (x *exchange) growBody(limit int) error {
 	}
 	within := x.s.bodies.limit
 	if x.bulk {
-		within /= bulkShare
+		within = within / 8 * bulkEighths
 	}
 	if more := int64(size) - smallBody - x.reserved; more > 0 {
 		if !x.s.bodies.acquireWithin(more, within) {

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"net/http"
 	"time"
 
 	"paxos/node"
@@ -21,9 +22,9 @@ import (
 //     holds a share of the latter waits only for the cluster: not for its sender, a turn or a further share.
 
 const (
-	// maxBulkBytes limits a body, before and after decompression. The default batches of Vector (10 MB)
-	// and rsyslog (10 MiB) fit, and so does a value of MaxValueBytes.
-	maxBulkBytes = 10 << 20
+	// maxBulkBytes limits a body, before and after decompression. The default batches of rsyslog (10 MiB) and
+	// Vector (10 MB, or about 11.2 MB with escapes) fit, and so does a value of MaxValueBytes.
+	maxBulkBytes = 12 << 20
 	// partBytes is the size at which a part with fewer than maxBatch values is submitted.
 	partBytes = 1 << 20
 	// decodingBytes is the size of Server.decoding. The largest body leaves space for small ones.
@@ -38,7 +39,7 @@ const (
 
 // appendBulk handles POST /v1/values.
 func (x *exchange) appendBulk() error {
-	format, err := formatOf(x.r.Header)
+	d, err := x.bulkDecoder()
 	if err != nil {
 		return err
 	}
@@ -46,13 +47,41 @@ func (x *exchange) appendBulk() error {
 	if err != nil {
 		return err
 	}
-	count, err := x.appendInParts(decoder{text: text, format: format, limits: &x.s.limits})
+	d.text = text
+	count, changed, err := x.appendInParts(d)
 	release() // before the response, for which the client may be slow
 	if err != nil {
 		return err
 	}
-	x.out = fmt.Appendf(x.out[:0], `{"count": %d}`+"\n", count)
+	x.out = fmt.Appendf(x.out[:0], `{"count": %d`, count)
+	if d.lenient {
+		x.out = fmt.Appendf(x.out, `, "changed": %d`, changed)
+	}
+	x.out = append(x.out, "}\n"...)
 	return x.reply()
+}
+
+// bulkDecoder returns a decoder with the settings of the request, but without its text.
+func (x *exchange) bulkDecoder() (d decoder, err error) {
+	q, err := x.waitingQuery()
+	if err != nil {
+		return d, err
+	}
+	d = decoder{limits: &x.s.limits, lenient: q.Get("lenient") == "true"}
+	if q.Has("lenient") && !d.lenient && q.Get("lenient") != "false" {
+		return d, bad("query parameter lenient must be true or false, not %.80q", q.Get("lenient"))
+	}
+	d.format, d.latin1, err = formatOf(x.r.Header)
+	return d, err
+}
+
+// reportRefusal logs and counts a batch that would be refused again: a shipper drops it, or repeats it for ever.
+func (x *exchange) reportRefusal(rt *route, err error) {
+	if x.code/100 != 4 || x.code == http.StatusTooManyRequests {
+		return
+	}
+	x.s.metrics.refusedBatches.Inc()
+	x.s.refusals.Warn(x.s.log, "refused a batch of values", append(x.origin(rt), "status", x.code, "error", err)...)
 }
 
 // bulkText returns the decompressed body. The memory for it and for one part is reserved until release is called.
@@ -124,16 +153,16 @@ func bulkTooLarge() *failure {
 	return tooLarge("request body too large: the limit is %d bytes after decompression; send smaller batches", maxBulkBytes)
 }
 
-// appendInParts checks all values of a body, appends them, and returns their number.
-func (x *exchange) appendInParts(d decoder) (int, error) {
-	var total, appended, size int
-	if err := d.each(func([]byte) error { total++; return nil }); err != nil {
-		return 0, err
+// appendInParts checks all values of a body, appends them, and returns their number, and the result of decoder.each.
+func (x *exchange) appendInParts(d decoder) (total, changed int, err error) {
+	var appended, size int
+	if _, err := d.each(func([]byte) error { total++; return nil }); err != nil {
+		return 0, 0, err
 	}
 	// Each part gets the whole timeout. With one deadline for all, a large body on slow
 	// disks or links would never succeed, and each retry would append its beginning again.
 	x.waited = 0
-	return total, d.each(func(value []byte) error {
+	changed, err = d.each(func(value []byte) error {
 		x.payloads = append(x.payloads, value)
 		size += len(value)
 		count := len(x.payloads)
@@ -154,4 +183,5 @@ func (x *exchange) appendInParts(d decoder) (int, error) {
 		x.payloads = x.payloads[:0]
 		return nil
 	})
+	return total, changed, err
 }

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -16,6 +18,7 @@ import (
 	"paxos/engine"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/size"
+	"paxos/internal/sys/logger"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/servertest"
@@ -87,6 +90,83 @@ func TestTheHeadersOfPlainValuesDecide(t *testing.T) {
 	})
 }
 
+func TestTheLabelsOfOtherLibrariesAreAccepted(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		f.ships(2, "1\n\n2\n", "Content-Type: application/jsonl")
+		f.ships(1, "ascii", asText+"; charset=ISO-8859-1")
+		f.equal(f.get("/v1/list?format=ndjson"), "1\n2\n\"ascii\"")
+	})
+}
+
+func TestOneBadLineDoesNotCostTheOthersOfALenientBatch(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		long := strings.Repeat("x", protocol.MaxPayload-2)
+		body := "a\ncaf\xe9\n" + long + "y\nb\n"
+		for query, want := range map[string]string{"": "?lenient=true", "?lenient=false": "?lenient=true", "?lenient=1": "true or false", "?lenient": "true or false"} {
+			status, header, answer := f.call("POST", "/v1/values"+query, body, asText)
+			checkFailure(t, query, status, header, answer, 400, "bad_request", notDone, want)
+		}
+		status, header, answer := f.call("POST", "/v1/list?lenient=true", `{"value": 1}`)
+		checkFailure(t, "another path", status, header, answer, 400, "bad_request", notDone, "unknown query parameter")
+		_, _, answer = f.call("POST", "/v1/values?timeout=5s&lenient=true", gzipped(body), asText+"; charset=iso-8859-1", asGzip)
+		f.equal(answer, `{"count": 5, "changed": 2}`)
+		f.equal(f.get("/v1/list?format=ndjson"), `"a"`+"\n"+`"caf\\xe9"`+"\n\""+long+"\"\n\"y\"\n\"b\"")
+		f.awaitFreeMemory()
+	})
+}
+
+func TestRefusedBatchesAreCountedAndLoggedAtABoundedRate(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		f := newTestServer(t, servertest.New(), Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		counts := func(n int) {
+			t.Helper()
+			if want := fmt.Sprintln("\npaxos_http_refused_batches_total", n); !strings.Contains(f.get("/metrics"), want) {
+				t.Errorf("the metrics lack %s", want)
+			}
+		}
+		// None of these is a batch that will be refused again.
+		f.ships(1, "a", asText)
+		f.call("POST", "/v1/list", "{")
+		must(t, f.server.decoding.Acquire(t.Context(), decodingBytes))
+		status, _, _ := f.call("POST", "/v1/values?timeout=1s", "a", asText)
+		f.equal(fmt.Sprint(status), "429")
+		f.server.decoding.Release(decodingBytes)
+		counts(0)
+
+		for range 50 {
+			f.call("POST", "/v1/values", "a\n\xe9", asText)
+		}
+		time.Sleep(time.Second)
+		f.call("POST", "/v1/values", "a", "Content-Type: text/html")
+		counts(51)
+		logger.Flush(f.server.log)
+		lines := regexp.MustCompile(`refused a batch of values.*`).FindAllString(log.String(), -1)
+		if len(lines) != 2 || !strings.Contains(lines[0], "line 2, column 1") || !strings.Contains(lines[1], "status=415") || !strings.Contains(lines[1], "others_not_logged=49") {
+			t.Errorf("the log has %q", lines)
+		}
+	})
+}
+
+// A body of unknown length reserves the limit.
+func TestTwoOfVectorsLargestBatchesFitAtOnce(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		f := newTestServer(t, servertest.New(), Options{})
+		body := strings.Repeat(mebibyte, 11)
+		senders := []*raw{f.dial(), f.dial()}
+		for _, c := range senders {
+			c.send(bulkHead(asNDJSON, "Transfer-Encoding: chunked") + fmt.Sprintf("%x\r\n%s\r\n", len(body), body))
+		}
+		time.Sleep(moment)
+		for _, c := range senders {
+			c.send("0\r\n\r\n")
+			c.succeeds()
+		}
+	})
+}
+
 func TestARefusedBodyAppendsNothing(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		f := newTestServer(t, servertest.New(), Options{Token: "user", ReadToken: "reader"})
@@ -106,7 +186,8 @@ func TestARefusedBodyAppendsNothing(t *testing.T) {
 			{packed[:len(packed)-1] + "x", asGzip, 400, "bad_request", "checksum"},
 			{packed + "1\n", asGzip, 400, "bad_request", "gzip"},
 			{"1", "Content-Type: application/x-www-form-urlencoded", 415, "unsupported_media_type", "application/x-ndjson"},
-			{"1", asText + "; charset=iso-8859-1", 415, "unsupported_media_type", "UTF-8"},
+			{"1\ncaf\xe9", asText + "; charset=iso-8859-1", 415, "unsupported_media_type", "line 2, column 4"},
+			{"1", asText + "; charset=utf-16", 415, "unsupported_media_type", "UTF-8"},
 			{"1", asText + "; charset", 415, "unsupported_media_type", "Content-Type"},
 			{"1", "Content-Encoding: zstd", 415, "unsupported_media_type", "use gzip"},
 			{"1", "Timeout: soon", 400, "bad_request", "timeout"},

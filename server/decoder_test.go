@@ -2,23 +2,31 @@ package server
 
 import (
 	"encoding/json"
+	"fmt"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
 
+	"paxos/internal/sys/lenient"
 	"paxos/server/value"
 )
 
 var tinyLimits = Limits{ValueBytes: 20, BodyBytes: 40}
 
 func decode(format bodyFormat, body string) (values []string, err error) {
-	err = decoder{text: []byte(body), format: format, limits: &tinyLimits}.each(func(v []byte) error {
+	values, _, err = decodeWith(decoder{text: []byte(body), format: format})
+	return values, err
+}
+
+func decodeWith(d decoder) (values []string, changed int, err error) {
+	d.limits = &tinyLimits
+	changed, err = d.each(func(v []byte) error {
 		values = append(values, string(v))
 		return nil
 	})
-	return values, err
+	return values, changed, err
 }
 
 var decoderCases = []struct {
@@ -63,6 +71,44 @@ func TestTheDecoderFindsTheValuesOrNamesTheLine(t *testing.T) {
 	}
 }
 
+func TestALenientDecoderKeepsWhatCannotBeAValue(t *testing.T) {
+	for _, c := range []struct {
+		format       bodyFormat
+		body, values string
+		changed      int
+	}{
+		{formatText, "a\ncaf\xe9\r\n\nb", `"a" "caf\\xe9" "" "b"`, 1},
+		{formatText, "1234567890123456789\n\x00\x00\x00\x00", `"123456789012345678" "9" "\u0000\u0000\u0000" "\u0000"`, 2},
+		{formatNDJSON, "1\n 2 3\n\n# no\n[4,\n5", `1 " 2 3" "# no" "[4," 5`, 3},
+		{formatJSON, "[1, \"\xe9]\\\"\" ,2]", `1 "\"\\xe9]\\\"\"" 2`, 1},
+		{formatJSON, `[{"a": ["\ud83d"]},123456789012345678901]`, `"{\"a\": [\"\\ud83d" "\"]}" "123456789012345678" "901"`, 2},
+		{formatJSON, " \"\xe9\"\n", `"\"\\xe9\""`, 1},
+	} {
+		values, changed, err := decodeWith(decoder{text: []byte(c.body), format: c.format, lenient: true})
+		if got := strings.Join(values, " "); err != nil || got != c.values || changed != c.changed {
+			t.Errorf("%s %q: %s, %d changed, %v; want %s, %d", c.format, c.body, got, changed, err, c.values, c.changed)
+		}
+	}
+}
+
+func TestAMalformedArrayIsABadRequestWhateverItsElementsAre(t *testing.T) {
+	long := strings.Repeat("1", 99)
+	for body, place := range map[string]string{
+		"[" + long:            "column 100:",
+		"[" + long + ",\nx]":  "line 2, column 1:",
+		"[\"\xe9\", 1 2]":     "column 9:",
+		"[\"a\tb\"]":          "column 4: unescaped control",
+		"[\"\xe9\"]\n[\"b\"]": "line 2, column 1:",
+	} {
+		for _, isLenient := range []bool{false, true} {
+			_, _, err := decodeWith(decoder{text: []byte(body), format: formatJSON, lenient: isLenient})
+			if text := fmt.Sprint(err); !strings.HasPrefix(text, "bad_request") || !strings.Contains(text, place) || strings.Contains(text, "lenient") {
+				t.Errorf("%q: %v; want %s", body, err, place)
+			}
+		}
+	}
+}
+
 // allocated returns the bytes that the process allocates during a call.
 func allocated(call func()) uint64 {
 	var before, after runtime.MemStats
@@ -76,7 +122,7 @@ func TestAHugeValueIsRefusedWithoutACopy(t *testing.T) {
 	text := []byte(`{"a":"` + strings.Repeat("x", maxBulkBytes) + `"}`)
 	for _, format := range bodyFormats {
 		var err error
-		used := allocated(func() { err = decoder{text: text, format: format, limits: &tinyLimits}.each(nil) })
+		used := allocated(func() { _, err = decoder{text: text, format: format, limits: &tinyLimits}.each(nil) })
 		if used > maxBulkBytes/2 || err == nil || failureOf(err).Code != "too_large" {
 			t.Errorf("%s: %v, after allocating %d bytes", format, err, used)
 		}
@@ -129,6 +175,44 @@ func FuzzDecoder(f *testing.F) {
 			if !ok && !strings.HasPrefix(failureOf(err).Message, "line ") {
 				t.Fatalf("%s %q: %v names no line", format, body, err)
 			}
+			kept, changed, keptErr := decodeWith(decoder{text: []byte(body), format: format, lenient: true})
+			if wantKept, wellFormed := referenceKeep(format, body); wellFormed != (keptErr == nil) || wellFormed && !slices.Equal(kept, wantKept) {
+				t.Fatalf("lenient %s %q: %q, %v; want %q, %t", format, body, kept, keptErr, wantKept, wellFormed)
+			}
+			if keptErr == nil && (ok != (changed == 0) || !ok && !strings.Contains(err.Error(), "?lenient=true")) {
+				t.Fatalf("%s %q: %d changed; without the parameter: %v", format, body, changed, err)
+			}
 		}
 	})
+}
+
+// referenceKeep is referenceDecode for a lenient decoder. It decodes each line or element by itself.
+func referenceKeep(format bodyFormat, body string) (values []string, wellFormed bool) {
+	body = strings.TrimPrefix(body, "\ufeff")
+	keep := func(format bodyFormat, framed, text string) {
+		if found, ok := referenceDecode(format, "\ufeff"+framed); ok {
+			values = append(values, found...)
+			return
+		}
+		for rest := []byte(text); len(rest) > 0; {
+			var piece value.Value
+			piece, rest = lenient.Cut(rest, tinyLimits.ValueBytes)
+			values = append(values, piece.String())
+		}
+	}
+	if format != formatJSON {
+		for line := range strings.Lines(body) {
+			keep(format, line, strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r"))
+		}
+		return values, true
+	}
+	body = strings.Trim(body, " \t\r\n")
+	elements := []json.RawMessage{[]byte(body)}
+	if !json.Valid([]byte(body)) || body[0] == '[' && json.Unmarshal([]byte(body), &elements) != nil {
+		return nil, false
+	}
+	for _, e := range elements {
+		keep(formatJSON, "["+string(e)+"]", string(e))
+	}
+	return values, true
 }

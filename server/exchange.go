@@ -88,6 +88,9 @@ func (s *Server) handle(rt *route, w http.ResponseWriter, r *http.Request) {
 	if rt.audited() {
 		x.auditEnd(rt, err)
 	}
+	if rt.bulk {
+		x.reportRefusal(rt, err)
+	}
 	s.metrics.observe(rt, x.code, time.Since(start))
 	x.end()
 	if aborted {
@@ -289,9 +292,17 @@ func parseIndex(what, text string) (uint64, error) {
 	return n, nil
 }
 
-// waitingOnly is waiting for a request whose only query parameter is timeout.
+// waitingQuery returns the query of a request that has no parameters but timeout and, for plain values, lenient.
+func (x *exchange) waitingQuery() (url.Values, error) {
+	if x.bulk {
+		return x.query("timeout", "lenient")
+	}
+	return x.query("timeout")
+}
+
+// waitingOnly is waitContext with waitingQuery.
 func (x *exchange) waitingOnly() (context.Context, context.CancelFunc, error) {
-	q, err := x.query("timeout")
+	q, err := x.waitingQuery()
 	if err != nil {
 		return nil, nil, err
 	}

@@ -17,6 +17,8 @@ type httpMetrics struct {
 	appends  prometheus.Counter
 	reads    prometheus.Counter
 	barriers prometheus.Counter
+
+	refusedBatches prometheus.Counter
 }
 
 func newMeters(s *Server, reloadFailing func() bool) *httpMetrics {
@@ -31,9 +33,11 @@ func newMeters(s *Server, reloadFailing func() bool) *httpMetrics {
 		appends:  counter("paxos_http_appended_values_total", "Values appended and acknowledged."),
 		reads:    counter("paxos_http_read_values_total", "Values read, including by watchers."),
 		barriers: counter("paxos_http_linearizable_reads_total", "Requests for a linearizable read."),
+
+		refusedBatches: counter("paxos_http_refused_batches_total", "Requests to /v1/values with a status from 400 to 499, except 429. A log shipper drops such a batch, or is stuck."),
 	}
 	registry := metrics.NewRegistry(s.figures, s.version)
-	registry.MustRegister(m.requests, m.appends, m.reads, m.barriers, peerCollector{s})
+	registry.MustRegister(m.requests, m.appends, m.reads, m.barriers, m.refusedBatches, peerCollector{s})
 	gauge := func(name, help string, value func() float64) { // read at each scrape
 		registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}

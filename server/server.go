@@ -63,6 +63,7 @@ type Server struct {
 	appendedAt  atomic.Int64 // when the last append ended, in nanoseconds since started; 0: never
 	events      recentEvents
 	gaps        gapFinder
+	refusals    logger.Limiter // of batches
 
 	foundingValue atomic.Pointer[[]string] // see founding
 
@@ -241,7 +242,7 @@ type Limits struct {
 	WriteTime      time.Duration // for the client to receive 64 KiB of a response; 30 s
 	Connections    int           // excluding peers; 4096, or what the limit on open files allows
 	ConnectTime    time.Duration // at that limit: for a first request, or to wait if all are busy; 1 s
-	AllBodiesBytes int64         // request bodies in memory, excluding 4 KiB of each; /v1/values can use a third; 64 MiB
+	AllBodiesBytes int64         // request bodies in memory, excluding 4 KiB of each; /v1/values can use three eighths; 64 MiB
 
 	Appends  int           // concurrent append requests; 4096
 	Watches  int           // concurrent watches; a quarter of Connections, at most 1024

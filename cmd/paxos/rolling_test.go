@@ -31,6 +31,22 @@ func (s serving) behindNginx() string {
 	return "http://" + nginx.Start(s.t, site) + "/paxos"
 }
 
+func TestTheManualsNginxPassesTheLargestBatch(t *testing.T) {
+	ca := certs.NewAuthority(t, "ca")
+	cert, key := ca.Issue("server")
+	s := serve(t, servers.Options{Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
+	url := s.behindNginx() + "/v1/values?lenient=true"
+	batch := strings.Repeat(strings.Repeat(" ", 1<<20-2)+"1\n", 12)
+	client := http.Client{Transport: new(http.Transport), Timeout: testTimeout}
+	defer client.CloseIdleConnections()
+	answer, err := client.Post(url, "application/x-ndjson", strings.NewReader(batch))
+	ok(t, err)
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	ok(t, err)
+	contains(t, string(text), `"count": 12,`)
+}
+
 // behindBalancer starts a balancer of connections, and returns its address. Like a Service of
 // Kubernetes, it learns of a stop only from /readyz, and does not try a second server.
 func (s serving) behindBalancer() string {

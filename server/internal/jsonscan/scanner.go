@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"paxos/server/value"
 )
@@ -98,6 +99,28 @@ func (s *Scanner) Value() []byte {
 	}
 	s.At += n
 	return text
+}
+
+// Skip passes a value without a copy. The text must be well-formed JSON, but the value may be one that Value refuses.
+func (s *Scanner) Skip() {
+	s.Peek()
+	depth := 0
+	inString := false
+	for ; s.At < len(s.In); s.At++ {
+		switch b := s.In[s.At]; {
+		case inString && b == '\\':
+			s.At++
+		case b == '"':
+			inString = !inString
+		case inString:
+		case depth == 0 && strings.IndexByte(",]} \n\r\t", b) >= 0:
+			return
+		case b == '[', b == '{':
+			depth++
+		case b == ']', b == '}':
+			depth--
+		}
+	}
 }
 
 // Integer reads an integer of any size.
