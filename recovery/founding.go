@@ -211,5 +211,5 @@ func (j *Journal) bind(id protocol.FoundingID) error {
 	case id == 0:
 		return fmt.Errorf("%s is the journal of an import into founding %s, and the server has not reported its founding; try again when all servers run this release", j.path, j.Founding)
 	}
-	return fmt.Errorf("%s is the journal of an import into founding %s, not %s; choose another file with --journal", j.path, j.Founding, id)
+	return j.otherList("founding", j.Founding, id.String())
 }

@@ -31,18 +31,27 @@ type Import struct {
 	Journal *Journal
 	// MaxValue is the maximum length of a value as JSON text, in bytes; 0: protocol.MaxPayload.
 	MaxValue int
+	// Lenient keeps a line that cannot be a value as text, even a comment. A byte that is not valid UTF-8
+	// becomes four characters, such as \xfc. A line that is too long becomes several values.
+	Lenient bool
+	// Changed, if not nil, is called with the number of each such line when it
+	// is read, unless the journal records its first value as appended.
+	Changed func(line uint64)
 	// Progress, if not nil, is called from time to time with the number of appended
 	// values. The calls do not overlap, but may come from another goroutine.
 	Progress func(done uint64)
 	// Follow treats In as a pipe: its lines are sent as they arrive, and so are the whole lines
 	// before an error. One read of In may still be waiting after Run has failed.
 	Follow bool
+	// Growing, with Follow, waits for more at the end of a regular file, until the context ends or the file shrinks.
+	Growing bool
 	// Grace is how long Run may outlast its context with Follow, to append the whole lines that have arrived.
 	Grace time.Duration
 
-	pipe   *input.Pipe // nil without Follow
-	lines  *valueLines
-	unsent valueGroup
+	pipe    *input.Pipe    // nil without Follow
+	growing *input.Growing // nil unless the pipe reads a growing file
+	lines   *valueLines
+	unsent  valueGroup
 
 	sending *errgroup.Group // at most one goroutine, which owns Journal and the fields below
 	saved   time.Time
@@ -58,10 +67,11 @@ const (
 
 // valueGroup holds the values that one write of the journal records.
 type valueGroup struct {
-	values   []value.Value
-	bytes    int
-	sum      uint32 // of all lines up to the last value
-	firstSum uint32 // see Journal.SumFirst
+	values    []value.Value
+	bytes     int
+	sum       uint32 // of all lines up to the last value
+	firstSum  uint32 // see Journal.SumFirst
+	earlySums string // see Journal.Sums
 }
 
 func (g *valueGroup) add(v value.Value) {
@@ -105,11 +115,22 @@ func (m *Import) Run(ctx context.Context) (err error) {
 func (m *Import) begin(ctx context.Context) {
 	in := m.In
 	m.pipe = nil
+	m.growing = nil
+	if file := input.Regular(in); file != nil && m.Follow && m.Growing {
+		m.growing = input.NewGrowing(file)
+		m.growing.AtEnd = errTooShort // the file had the journal's lines before the journal did, so they cannot be late
+		in = m.growing
+	}
 	if m.Follow {
 		m.pipe = input.NewPipe(ctx, in)
 		in = m.pipe
 	}
-	m.lines = newValueLines(in, m.Format)
+	if m.Lenient {
+		m.lines = newValueLines(input.DirtyText(in), m.Format)
+		m.lines.leniency = &leniency{strict: m.strictValues(), reported: m.Journal.Done, report: m.Changed}
+	} else {
+		m.lines = newValueLines(input.Text(in), m.Format)
+	}
 	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
 	m.lines.watcher, _ = m.In.(input.Watched)
 	m.unsent = valueGroup{}
@@ -132,6 +153,9 @@ func withGrace(parent context.Context, grace time.Duration) (context.Context, fu
 
 // appendRest appends the values that no earlier run has sent, up to the end of the input or its first error.
 func (m *Import) appendRest(ctx context.Context) error {
+	if m.growing != nil {
+		m.growing.AtEnd = nil
+	}
 	if m.Follow {
 		m.pipe.Flush = func() error {
 			if m.lines.undecided { // a later line shows whether these are comments
@@ -172,11 +196,12 @@ func (m *Import) flush(ctx context.Context) error {
 	g := m.unsent
 	g.sum = m.lines.sum
 	g.firstSum = m.lines.firstSum
+	g.earlySums = m.lines.earlySums
 	m.unsent = valueGroup{}
 	if len(g.values) > 0 {
 		m.sending.Go(func() error { return m.appendNew(ctx, g) })
 	}
-	if input.IsRegular(m.In) {
+	if input.IsRegular(m.In) && m.growing == nil {
 		return nil // a file is read during the appends
 	}
 	return m.sending.Wait() // a pipe may stay silent, and would hold up the error

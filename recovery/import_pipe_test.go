@@ -26,6 +26,8 @@ type pipeRig struct {
 	t          *testing.T
 	path       string // of the journal
 	format     ImportFormat
+	lenient    bool
+	limit      int
 	latency    time.Duration
 	expireNext bool  // the sessions expire while the next request is in flight
 	refusal    error // of all appends
@@ -34,6 +36,7 @@ type pipeRig struct {
 	signal     func()
 	ended      chan error
 	unfinished []uint64
+	changed    []uint64
 }
 
 const rigGrace = 20 * time.Second
@@ -77,7 +80,14 @@ func (r *pipeRig) saved() *Journal {
 func (r *pipeRig) run(ctx context.Context, in io.Reader) error {
 	in = input.Watched{Reader: in, Unfinished: func(line uint64) { r.unfinished = append(r.unfinished, line) }}
 	m := Import{Target: r, In: in, Format: r.format, Journal: r.saved(), Follow: !input.IsRegular(in), Grace: rigGrace}
+	r.configure(&m)
 	return m.Run(ctx)
+}
+
+func (r *pipeRig) configure(m *Import) {
+	m.Lenient = r.lenient
+	m.MaxValue = r.limit
+	m.Changed = func(line uint64) { r.changed = append(r.changed, line) }
 }
 
 func (r *pipeRig) importFile(text string) error {

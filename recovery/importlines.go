@@ -43,10 +43,15 @@ type valueLines struct {
 	format ImportFormat
 	limit  int // of a value, in bytes
 	line   uint64
+	count  uint64 // of the values so far
 	sum    uint32 // of the canonical texts so far, one per line
 	text   []byte // the last of these
 
-	firstSum uint32 // of the first text alone
+	firstSum  uint32 // of the first text alone
+	earlySums string // see Journal.Sums
+
+	leniency  *leniency // nil: a line that cannot be a value is an error
+	continues bool      // the scanner has returned only a part of a line
 
 	// Lines that were read but not returned yet: empty is the number of empty lines, and after is
 	// the line that follows them, unless the file ends there.
@@ -69,15 +74,22 @@ type valueLines struct {
 // escaped, and the object around it.
 func maxLine(value int) int { return 6*value + 1<<10 }
 
-func newValueLines(in io.Reader, format ImportFormat) *valueLines {
-	l := &valueLines{in: bufio.NewScanner(input.Text(in)), format: format, guessed: format == AnyFormat, undecided: format == AnyFormat}
+// newValueLines returns a reader of text that [input.Text] has decoded.
+func newValueLines(text io.Reader, format ImportFormat) *valueLines {
+	l := &valueLines{in: bufio.NewScanner(text), format: format, guessed: format == AnyFormat, undecided: format == AnyFormat}
 	l.setLimit(large.MaxCommand)
 	l.in.Split(l.split)
 	return l
 }
 
-// split is bufio.ScanLines, except that a signal or a read error does not end a line.
+// split is bufio.ScanLines, except that a signal or a read error does not end a line, and that a line
+// beyond maxLine comes in parts. The parts depend only on the text, not on how it has arrived.
 func (l *valueLines) split(text []byte, atEnd bool) (advance int, line []byte, err error) {
+	most := maxLine(l.limit)
+	l.continues = len(text) >= most && bytes.IndexByte(text[:most], '\n') < 0
+	if l.continues {
+		return most - 1, text[:most-1], nil // the byte after these may be the CR of a line end
+	}
 	advance, line, err = bufio.ScanLines(text, atEnd && l.in.Err() == nil)
 	if advance > 0 && text[advance-1] != '\n' {
 		l.lacksNewline = true
@@ -108,7 +120,7 @@ func (l *valueLines) scan() ([]byte, error) {
 	empty := uint64(0)
 	for ; l.in.Scan(); empty++ {
 		line := l.in.Bytes()
-		if len(line) == 0 || l.format.isJSON() && len(bytes.TrimSpace(line)) == 0 {
+		if len(line) == 0 || l.format.isJSON() && !l.continues && len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
 		if empty == 0 {
@@ -117,25 +129,68 @@ func (l *valueLines) scan() ([]byte, error) {
 		l.empty, l.after = empty-1, bytes.Clone(line)
 		return nil, nil
 	}
-	err, wrong := l.in.Err(), (*input.EncodingError)(nil)
-	switch {
-	case errors.As(err, &wrong):
-		return nil, err
-	case errors.Is(err, bufio.ErrTooLong):
-		return nil, fmt.Errorf("line %d is longer than %d bytes; %s", l.line+empty, maxLine(l.limit), raiseLimit)
-	case err != nil:
-		return nil, fmt.Errorf("read line %d: %w", l.line+empty, err)
+	return nil, l.scanError(l.line + empty)
+}
+
+// scanError returns the reason why the scanner has stopped within a line.
+func (l *valueLines) scanError(line uint64) error {
+	switch err := l.in.Err(); {
+	case err == nil:
+		return io.EOF
+	case errors.As(err, new(*input.EncodingError)), errors.Is(err, errTooShort):
+		return err
+	default:
+		return fmt.Errorf("read line %d: %w", line, err)
 	}
-	return nil, io.EOF
 }
 
 var errCommentOrText = errors.New("JSON follows what looks like a comment; set --format json to skip comments, or --format text to import each line as a string")
 
 // next returns the next value, or io.EOF.
 func (l *valueLines) next() (v value.Value, err error) {
-	line, err := l.scan()
+	if l.leniency != nil && len(l.leniency.rest) > 0 {
+		v, err = l.nextPiece()
+	} else {
+		v, err = l.firstOfLine()
+	}
 	if err != nil {
 		return v, err
+	}
+	l.count++
+	l.text = appendLine(l.text[:0], v)
+	l.sum = crc.Extend(l.sum, l.text)
+	if l.count == 1 {
+		l.firstSum = l.sum
+	}
+	if hasEarlySum(l.count) {
+		l.earlySums += fmt.Sprintf("%0*x", sumDigits, l.sum)
+	}
+	if l.lacksNewline {
+		l.unfinished = l.line
+	}
+	return v, nil
+}
+
+// firstOfLine reads a line, and returns its value or its first piece.
+func (l *valueLines) firstOfLine() (v value.Value, err error) {
+	line, err := l.nextLine()
+	if err != nil {
+		return v, err
+	}
+	switch v, err = l.valueOf(line); {
+	case err == nil:
+		return v, nil
+	case l.leniency != nil:
+		return l.keepAsText(line)
+	}
+	return v, fmt.Errorf("line %d: %w; --lenient keeps such lines as text", l.line, err)
+}
+
+// nextLine returns the next line that the format does not skip. It determines the format if that is not known.
+func (l *valueLines) nextLine() ([]byte, error) {
+	line, err := l.scan()
+	if err != nil {
+		return nil, err
 	}
 	if l.format == AnyFormat {
 		first := line
@@ -143,45 +198,54 @@ func (l *valueLines) next() (v value.Value, err error) {
 			first = l.after
 		}
 		if l.format, err = formatOf(first); err != nil {
-			return v, fmt.Errorf("line %d: %w", l.line+l.empty, err)
+			return nil, fmt.Errorf("line %d: %w", l.line+l.empty, err)
 		}
 	}
-	for l.format.isJSON() && isBlankOrComment(line) {
+	for l.skips(line) {
 		if line, err = l.scan(); err != nil {
-			return v, err
+			return nil, err
 		}
 	}
 	if l.undecided && !isBlankOrComment(line) {
 		l.undecided = false
 		if format, _ := formatOf(line); format != l.format {
-			return v, fmt.Errorf("line %d: %w", l.line, errCommentOrText)
+			return nil, fmt.Errorf("line %d: %w", l.line, errCommentOrText)
 		}
 	}
-	if err = input.CheckUTF8(line); err == nil {
-		if l.format.isJSON() {
-			if v, err = l.parse(line); err != nil && l.guessed {
-				err = fmt.Errorf("%w; the file looks like JSON lines; if it is plain text, use --format text", err)
-			}
-		} else {
-			v = value.String(string(line))
-		}
+	return line, nil
+}
+
+// skips reports whether a line from scan is left out.
+func (l *valueLines) skips(line []byte) bool {
+	if !l.format.isJSON() || l.isPart(line) {
+		return false
 	}
-	if err != nil {
-		return v, fmt.Errorf("line %d: %w", l.line, err)
+	return len(line) == 0 || !l.keepsComments() && isBlankOrComment(line)
+}
+
+// isPart reports whether a line from scan is only the beginning of one. scan may have read it ahead of empty lines.
+func (l *valueLines) isPart(line []byte) bool { return l.continues && len(line) > 0 }
+
+// valueOf returns the value of a line, or the reason why it cannot be one.
+func (l *valueLines) valueOf(line []byte) (v value.Value, err error) {
+	if l.isPart(line) {
+		return v, fmt.Errorf("the line is longer than %d bytes; %s", maxLine(l.limit), raiseLimit)
 	}
-	if n := len(v.String()); n > l.limit {
-		return v, fmt.Errorf("line %d: value too long: %d bytes, maximum %d; %s", l.line, n, l.limit, raiseLimit)
+	if err := input.CheckUTF8(line); err != nil {
+		return v, err
 	}
-	isFirst := l.text == nil
-	l.text = appendLine(l.text[:0], v)
-	l.sum = crc.Extend(l.sum, l.text)
-	if isFirst {
-		l.firstSum = l.sum
+	if l.format.isJSON() {
+		v, err = l.parse(line)
+	} else {
+		v = value.Bytes(line)
 	}
-	if l.lacksNewline {
-		l.unfinished = l.line
+	switch n := len(v.String()); {
+	case err != nil && l.guessed:
+		return v, fmt.Errorf("%w; the file looks like JSON lines; if it is plain text, use --format text", err)
+	case n > l.limit:
+		return v, fmt.Errorf("value too long: %d bytes, maximum %d; %s", n, l.limit, raiseLimit)
 	}
-	return v, nil
+	return v, err
 }
 
 // appendLine appends the text by which a value counts in a sum.
@@ -190,7 +254,7 @@ func appendLine(text []byte, v value.Value) []byte { return append(append(text, 
 // hasGrown reports whether a beginning of the last value would have extended the sum before to want.
 func (l *valueLines) hasGrown(before, want uint32) bool {
 	end := []byte("\n")
-	if l.format == PlainText {
+	if l.format == PlainText || l.leniency != nil && l.text[0] == '"' {
 		end = []byte("\"\n")
 	}
 	sum := before
@@ -206,7 +270,7 @@ func (l *valueLines) hasGrown(before, want uint32) bool {
 // HoldsValues reports whether a file is empty or begins with a JSON value, so
 // that it cannot be a cluster file.
 func HoldsValues(in io.Reader) bool {
-	l := newValueLines(in, AnyFormat)
+	l := newValueLines(input.Text(in), AnyFormat)
 	line, err := l.scan()
 	if err == nil && len(line) == 0 {
 		line = l.after

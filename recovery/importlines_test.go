@@ -66,7 +66,7 @@ func TestTheFirstObjectDecidesWhetherObjectsWrapValues(t *testing.T) {
 		{AnyFormat, `{"value": 1, "unit": "kg"} | {"value": 2}`, `{"value":1,"unit":"kg"} {"value":2} EOF`},
 		{AnyFormat, `7 | {"value": null} | {"index": 2, "value": {"value": 3}}`, `7 null {"value":3} EOF`},
 		{JSONValues, `{"value": 1} | # a comment | {"user": "ada"}`, `{"value":1} {"user":"ada"} EOF`},
-		{JSONLines, `{"value": 1} | {"user": "ada"}`, `1 line 2: unknown field "user"; want a value, or {"index": N, "value": VALUE}, as in line 1; to import objects as they are, use --format values`},
+		{JSONLines, `{"value": 1} | {"user": "ada"}`, `1 line 2: unknown field "user"; want a value, or {"index": N, "value": VALUE}, as in line 1; to import objects as they are, use --format values; --lenient keeps such lines as text`},
 	} {
 		lines, got := newValueLines(strings.NewReader(strings.ReplaceAll(c.text, " | ", "\n")), c.format), ""
 		v, err := lines.next()

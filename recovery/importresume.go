@@ -9,8 +9,15 @@ import (
 	"paxos/server/value"
 )
 
+// importTheRest is the remedy for a journal that cannot continue, although the list may have a part of the input.
+const importTheRest = "find the last line that the list has (paxos list CLUSTER --last 20), and if the next one is line N, run: " +
+	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags (docs/servers/audit-log.md)"
+
 // sameInput is the remedy for an input that does not match the journal.
-const sameInput = "use the original file from its first line, including any rotated part, or another --journal for other values"
+const sameInput = "use the original file from its first line, including any rotated part, or another --journal for other values. " +
+	"If the original is gone, " + importTheRest
+
+var errTooShort = errors.New("the file is too short; " + sameInput)
 
 // resume reads the values that the journal knows, and verifies that they are unchanged. It returns
 // those that an earlier run may have sent without learning the outcome: their numbers are used.
@@ -23,12 +30,15 @@ func (m *Import) resume(ctx context.Context) (unconfirmed []value.Value, err err
 		before := m.lines.sum
 		v, err := m.lines.next()
 		if err == io.EOF {
-			err = errors.New("the file is too short; " + sameInput)
+			err = errTooShort
 		}
 		if err == nil {
 			err = m.compare(n, before)
 		}
 		switch {
+		case err != nil && m.lines.in.Err() == nil && m.settingsDiffer():
+			return nil, fmt.Errorf("the values up to line %d differ from those in %s, which was written with %s; this run has %s; use the earlier flags",
+				m.lines.line, j.path, settingFlags(j.Lenient, j.MaxValue), settingFlags(m.Lenient, m.lines.limit))
 		case err != nil && n <= j.Done:
 			return nil, err
 		case err != nil:
@@ -37,7 +47,41 @@ func (m *Import) resume(ctx context.Context) (unconfirmed []value.Value, err err
 			unconfirmed = append(unconfirmed, v)
 		}
 	}
+	// These settings give the values that the journal knows, so they may give the next ones.
+	j.MaxValue = m.lines.limit
+	j.Strict = m.strictValues()
+	j.Lenient = m.Lenient
 	return unconfirmed, nil
+}
+
+// strictValues returns Journal.Strict for this run. The comments
+// that a run without Lenient has skipped must be skipped again, or the sums would differ.
+func (m *Import) strictValues() uint64 {
+	switch j := m.Journal; {
+	case !m.Lenient:
+		return 0
+	case j.Lenient:
+		return j.Strict
+	default:
+		return max(j.Done, j.Ahead)
+	}
+}
+
+// settingsDiffer reports whether the journal's settings may give other values than those of this run.
+func (m *Import) settingsDiffer() bool {
+	j := m.Journal
+	if j.Lenient {
+		return !m.Lenient || j.MaxValue != m.lines.limit
+	}
+	return j.MaxValue > m.lines.limit
+}
+
+// settingFlags returns the flags of `paxos import` for Import.Lenient and Import.MaxValue.
+func settingFlags(isLenient bool, limit int) string {
+	if isLenient {
+		return fmt.Sprintf("--lenient --max-value %d", limit)
+	}
+	return fmt.Sprintf("--max-value %d", limit)
 }
 
 // compare returns an error if the journal has another sum for the n values that were read. before is the sum without the last.
@@ -53,10 +97,10 @@ func (m *Import) compare(n uint64, before uint32) error {
 		return fmt.Errorf("line %d has grown since; first finish with a copy of the file that ends where it did then", m.lines.line)
 	}
 	rest := fmt.Sprintf("tail -n +%d -f FILE", m.lines.line)
-	if m.Follow { // the pipe may join or filter files, so only its own lines have these numbers
+	if m.Follow && m.growing == nil { // the pipe may join or filter files, so only its own lines have these numbers
 		rest = fmt.Sprintf("YOUR_PIPE | sed -un '%d,$p'", m.lines.line)
 	}
 	return fmt.Errorf("line %d has grown since it was imported, and the list keeps its beginning; "+
-		"append the whole line and the rest with: %s | paxos import CLUSTER - --format %s --journal NEW",
-		m.lines.line, rest, m.lines.formatFlag())
+		"append the whole line and the rest with: %s | paxos import CLUSTER - --format %s %s --journal NEW",
+		m.lines.line, rest, m.lines.formatFlag(), settingFlags(m.Lenient, m.lines.limit))
 }

@@ -8,12 +8,17 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/base/founded"
+	"paxos/internal/sys/input"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
 // appendNew appends values that follow the appended ones, and were never sent.
 func (m *Import) appendNew(ctx context.Context, g valueGroup) error {
+	// Otherwise a power cut could leave the journal with lines that the file has lost.
+	if err := input.Sync(m.In); err != nil {
+		return fmt.Errorf("make the lines durable before the journal records them: %w", err)
+	}
 	// Days may have passed since the last values. Once these are
 	// recorded they are in doubt, and it is too late to replace the session.
 	if err := m.renew(ctx); err != nil {
@@ -134,8 +139,8 @@ func (m *Import) appendPart(ctx context.Context, batch []value.Value) error {
 	case errors.Is(err, listclient.ErrForgotten), errors.Is(err, listclient.ErrTrimmed): // an earlier run appended them
 	case errors.Is(err, listclient.ErrExpired):
 		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
-			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown. "+
-			"Check the list after that index, and import the remaining values with a new journal: %w", j.Done, j.Last, err)
+			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown (%w). "+
+			"To continue, %s", j.Done, j.Last, err, importTheRest)
 	case err != nil:
 		return fmt.Errorf("append values %d to %d: %w; run the command again to continue", j.Done+1, end, err)
 	default:

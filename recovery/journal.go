@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math/bits"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"paxos/vfs"
 )
@@ -40,6 +42,12 @@ type Journal struct {
 	Founding string `json:"founding,omitempty"`  // of Cluster; empty: unknown
 	Offset   uint64 `json:"offset,omitempty"`    // values that were appended in earlier sessions
 	SumFirst uint32 `json:"sum_first,omitempty"` // CRC-32C of the first value's line; 0: unknown
+	Sums     string `json:"sums,omitempty"`      // the same of the first 2, 4, 8... values, with 8 hex digits each
+
+	// The settings that have turned lines into values. Others are accepted if they give the same sums.
+	MaxValue int    `json:"max_value,omitempty"` // see Import.MaxValue; 0: unknown
+	Lenient  bool   `json:"lenient,omitempty"`   // see Import.Lenient
+	Strict   uint64 `json:"strict,omitempty"`    // with Lenient: values that earlier runs have read without it, and so without comments
 
 	path string
 	lock io.Closer
@@ -87,13 +95,19 @@ func loadJournal(path, cluster string) (*Journal, error) {
 	case j.Format != journalFormat && j.Format != offsetFormat:
 		return nil, fmt.Errorf("%s: unsupported journal format %d, want %d or %d", path, j.Format, journalFormat, offsetFormat)
 	case j.Cluster != cluster:
-		return nil, fmt.Errorf("%s is the journal of an import into cluster %s, not %s; choose another file with --journal", path, j.Cluster, cluster)
+		return nil, j.otherList("cluster", j.Cluster, cluster)
 	}
 	if _, err := parseNonce(j.Nonce); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	// An import that was killed may not have synced the folder.
 	return j, vfs.OS{}.SyncDir(filepath.Dir(path))
+}
+
+// otherList returns the error for a list that has another id of some kind than the journal.
+func (j *Journal) otherList(kind, recorded, found string) error {
+	return fmt.Errorf("%s is the journal of an import into %s %s, not %s. If this list has none of the values, choose another --journal. "+
+		"A restored list may have some, and a new journal would append them again: %s", j.path, kind, recorded, found, importTheRest)
 }
 
 // Close releases the journal. It does not save it.
@@ -119,6 +133,7 @@ func (j *Journal) inDoubt() bool { return j.Ahead > j.Done }
 // recordAhead records the values that follow the appended ones.
 func (j *Journal) recordAhead(g valueGroup) {
 	j.SumFirst = g.firstSum
+	j.Sums = g.earlySums
 	j.Ahead = j.Done + uint64(len(g.values))
 	j.SumAhead = g.sum
 	j.Complete = false
@@ -134,8 +149,20 @@ func (j *Journal) sumOf(n uint64) (sum uint32, known bool) {
 	case 1: // the pipe of a rotated log may take days to deliver Done lines
 		return j.SumFirst, j.SumFirst != 0
 	}
-	return 0, false
+	end := sumDigits * bits.TrailingZeros64(n)
+	if !hasEarlySum(n) || end > len(j.Sums) {
+		return 0, false
+	}
+	parsed, err := strconv.ParseUint(j.Sums[end-sumDigits:end], 16, 32)
+	return uint32(parsed), err == nil
 }
+
+// sumDigits is the size of each sum in Journal.Sums.
+const sumDigits = 8
+
+// hasEarlySum reports whether Journal.Sums has a place for the sum of the first n values. With these
+// sums, a pipe that only begins like the earlier one is refused within twice their common values.
+func hasEarlySum(n uint64) bool { return n > 1 && bits.OnesCount64(n) == 1 }
 
 // Save writes the journal durably and atomically.
 func (j *Journal) Save() error {

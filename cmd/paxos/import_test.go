@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/protocol"
 )
 
 func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
@@ -141,4 +143,55 @@ func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {
 		}
 	}
 	s.says("\"login\"\n\"order\"\n\"paid 25000\"\n\"log\"\n", "list", s.File())
+}
+
+func TestAnImportFollowsADirtyFileUntilASignal(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	dir := t.TempDir()
+	log, err := os.Create(filepath.Join(dir, "app.log"))
+	ok(t, err)
+	defer log.Close()
+	long := strings.Repeat("x", protocol.MaxPayload-2)
+	fmt.Fprint(log, "m\xfcller\n"+long+"y\n\xff\npaid 25")
+	if code, _, stderr := call(t, "", "import", s.File(), log.Name(), "--follow"); code != cli.ExitFailed || !strings.Contains(stderr, "--lenient") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+	out := filepath.Join(dir, "out")
+	p := programTo(t, dir, out, "import", s.File(), log.Name(), "--follow", "--lenient", "--json")
+	p.until("the first lines", func() bool { return s.paxos("list", s.File()) != "" })
+	fmt.Fprint(log, "000\nhalf")
+	p.until("the finished line", func() bool { return strings.Contains(s.paxos("list", s.File()), "paid") })
+	code := p.stop()
+	var report struct{ Appended, Changed int }
+	ok(t, json.Unmarshal([]byte(readFile(t, out)), &report))
+	if code != cli.ExitOK || report.Appended != 5 || report.Changed != 3 || strings.Count(p.stderr(), "kept as text") != 2 {
+		t.Errorf("exit code %d, %+v: %s", code, report, p.stderr())
+	}
+	s.says(`"m\\xfcller"`+"\n\""+long+"\"\n\"y\"\n"+`"\\xff"`+"\n\"paid 25000\"\n", "list", s.File())
+
+	fmt.Fprint(log, "\xfc\n")
+	contains(t, s.paxos("import", s.File(), log.Name(), "--lenient"), "1 bad line kept as text")
+	ok(t, log.Truncate(0))
+	if code, _, stderr := call(t, "", "import", s.File(), log.Name(), "--follow", "--lenient"); code != cli.ExitFailed || !strings.Contains(stderr, "too short") {
+		t.Errorf("exit code %d: %s", code, stderr)
+	}
+}
+
+func TestASignalIsAFailureWhileAFollowerWaitsForItsServers(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	dir := t.TempDir()
+	path := filepath.Join(dir, "app.log")
+	ok(t, os.WriteFile(path, []byte("a\n"), 0o600))
+	log, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
+	ok(t, err)
+	defer log.Close()
+	p := program(t, dir, "import", s.File(), path, "--follow", "--lenient", "--timeout", "3")
+	p.until("the first line", func() bool { return s.paxos("list", s.File()) != "" })
+	p.until("its confirmation", func() bool { return strings.Contains(readFile(t, path+".import"), `"done": 1`) })
+	s.Process(1).Kill()
+	fmt.Fprint(log, "\xfc\n")
+	p.until("the second line", func() bool { return strings.Contains(p.stderr(), "line 2") })
+	if code := p.stop(); code != cli.ExitFailed || !strings.Contains(p.stderr(), "has read 1 bad line") {
+		t.Errorf("exit code %d: %s", code, p.stderr())
+	}
 }

@@ -35,7 +35,7 @@ func TestEveryCommandInTheBookRuns(t *testing.T) {
 				}
 			}
 			if calls(p, "logrotate ") {
-				needs.Programs(t, "logrotate", "flock")
+				needs.Programs(t, "logrotate", "flock", "systemd-analyze")
 			}
 			if calls(p, "jq ") {
 				needs.Programs(t, "jq")

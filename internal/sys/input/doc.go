@@ -5,7 +5,7 @@
 // It does not change the content of lines. A legacy code page cannot be identified from
 // the bytes alone; [CheckUTF8] rejects such text where the encoding matters.
 //
-// [Pipe] reads from a writer that may be silent.
+// [Pipe] reads from a writer that may be silent, and [Growing] from a file that is still being written.
 // [Fields] reads a JSON object without losing a field.
 // [Unwrap] reads the object that export and list can print around a value.
 package input

@@ -49,20 +49,6 @@ type keptOpen struct{ io.Reader }
 
 func (keptOpen) Close() error { return nil }
 
-// IsRegular reports whether a reader, which may be Watched, is a regular file. Its reads wait for no other process.
-func IsRegular(r io.Reader) bool {
-	switch r := r.(type) {
-	case Watched:
-		return IsRegular(r.Reader)
-	case keptOpen:
-		return IsRegular(r.Reader)
-	case *os.File:
-		info, err := r.Stat()
-		return err == nil && info.Mode().IsRegular()
-	}
-	return false
-}
-
 // Name returns the name of the file for messages.
 func Name(name string) string {
 	if name == Stdin {

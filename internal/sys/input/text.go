@@ -28,22 +28,29 @@ func Decode(text []byte) ([]byte, error) { return io.ReadAll(Text(bytes.NewReade
 // file has lone CRs but no LF, the CRs are converted to LF. The error may be an *EncodingError.
 func Text(in io.Reader) io.Reader { return &text{in: in} }
 
+// DirtyText is Text for a caller that copes with invalid UTF-8. It passes on the zeros that a crash or a
+// truncation leaves at the start of a log, and half a surrogate pair as three invalid bytes.
+func DirtyText(in io.Reader) io.Reader { return &text{in: in, dirty: true} }
+
 // text detects the encoding at the first Read.
-type text struct{ in, out io.Reader }
+type text struct {
+	in, out io.Reader
+	dirty   bool // see DirtyText
+}
 
 func (t *text) Read(p []byte) (int, error) {
 	if t.out == nil {
-		t.out = lines(encoding(bufio.NewReaderSize(t.in, 64<<10)))
+		t.out = lines(t.encoding(bufio.NewReaderSize(t.in, 64<<10)))
 	}
 	return t.out.Read(p)
 }
 
 // encoding returns a decoder for the encoding given by the byte-order
 // mark. Without a mark, the text is in UTF-8 or a legacy code page.
-func encoding(in *bufio.Reader) io.Reader {
+func (t *text) encoding(in *bufio.Reader) io.Reader {
 	first, _ := in.Peek(1)
 	if len(first) == 0 || first[0] != 0 && first[0] < 0xEF {
-		if second, _ := in.Peek(min(2, in.Buffered())); len(second) == 2 && second[1] == 0 {
+		if second, _ := in.Peek(min(2, in.Buffered())); len(second) == 2 && second[1] == 0 && !t.dirty {
 			return unsupported("UTF-16 without a byte-order mark")
 		}
 		return in
@@ -56,11 +63,11 @@ func encoding(in *bufio.Reader) io.Reader {
 		return unsupported("UTF-32")
 	case bytes.HasPrefix(mark, []byte("\xFF\xFE")):
 		_, _ = in.Discard(2)
-		return &utf16Text{in: in, order: binary.LittleEndian, line: 1}
+		return &utf16Text{in: in, order: binary.LittleEndian, line: 1, dirty: t.dirty}
 	case bytes.HasPrefix(mark, []byte("\xFE\xFF")):
 		_, _ = in.Discard(2)
-		return &utf16Text{in: in, order: binary.BigEndian, line: 1}
-	case mark[0] == 0:
+		return &utf16Text{in: in, order: binary.BigEndian, line: 1, dirty: t.dirty}
+	case mark[0] == 0 && !t.dirty:
 		return unsupported("UTF-16 without a byte-order mark, or not text")
 	}
 	return in
@@ -79,6 +86,7 @@ type utf16Text struct {
 	in    *bufio.Reader
 	order binary.ByteOrder
 	line  int
+	dirty bool   // see DirtyText
 	out   []byte // decoded, but not read yet
 	err   error  // returned after out
 }
@@ -104,6 +112,10 @@ func (t *utf16Text) Read(p []byte) (int, error) {
 // next decodes a character.
 func (t *utf16Text) next() {
 	r, ok := t.unit()
+	if ok && utf16.IsSurrogate(r) && t.dirty && !t.completes(r) {
+		t.out = append(t.out, 0xE0|byte(r>>12), 0x80|byte(r>>6)&0x3F, 0x80|byte(r)&0x3F) // as if it were a character
+		return
+	}
 	if ok && utf16.IsSurrogate(r) {
 		low, _ := t.unit()
 		if r = utf16.DecodeRune(r, low); r == utf8.RuneError {
@@ -119,6 +131,15 @@ func (t *utf16Text) next() {
 	t.out = utf8.AppendRune(t.out, r)
 }
 
+// completes reports whether the next unit forms a pair with a surrogate. A read error leaves that to unit.
+func (t *utf16Text) completes(first rune) bool {
+	next, err := t.in.Peek(2)
+	if err != nil {
+		return err != io.EOF
+	}
+	return utf16.DecodeRune(first, rune(t.order.Uint16(next))) != utf8.RuneError
+}
+
 func (t *utf16Text) unit() (rune, bool) {
 	var b [2]byte
 	if _, err := io.ReadFull(t.in, b[:]); err != nil {
@@ -131,8 +152,7 @@ func (t *utf16Text) unit() (rune, bool) {
 	return rune(t.order.Uint16(b[:])), true
 }
 
-// lookAhead is the maximum distance to the first LF in a file
-// with a lone CR before it. No caller accepts longer lines.
+// lookAhead is the maximum distance to the first LF in a file with a lone CR before it.
 const lookAhead = 1 << 20
 
 // lines converts lone CRs to LF if the text has no other line endings.
@@ -140,7 +160,7 @@ func lines(in io.Reader) io.Reader {
 	var seen []byte
 	block := make([]byte, 32<<10)
 	for {
-		n, err := in.Read(block)
+		n, err := in.Read(block[:min(len(block), lookAhead-len(seen))]) // the result must not depend on the sizes of reads
 		seen = append(seen, block[:n]...)
 		rest := in
 		if err != nil {
@@ -149,6 +169,8 @@ func lines(in io.Reader) io.Reader {
 		whole := io.MultiReader(bytes.NewReader(seen), rest)
 		switch {
 		case bytes.IndexByte(block[:n], '\n') >= 0:
+			return whole
+		case err != nil && err != io.EOF: // a signal may have come before the LF
 			return whole
 		case err == nil && len(seen) < lookAhead:
 		case bytes.IndexByte(seen, '\r') >= 0:

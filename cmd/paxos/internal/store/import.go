@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math/bits"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -25,6 +27,8 @@ type importFlags struct {
 	maxValue cli.MaxValue
 	journal  string
 	format   string
+	lenient  bool
+	follow   bool
 	json     bool
 }
 
@@ -55,21 +59,27 @@ The values keep their order, but values of other clients may appear between them
 
 FILE may also come before CLUSTER if it is "-" or begins with a number or a string.
 
+A line that is too long, not UTF-8 or not valid JSON stops the import. With --lenient, it is
+kept as text, and so is a comment: an invalid byte becomes four characters, such as \xfc, and
+a line beyond --max-value becomes several values. The result counts these lines.
+
+A last line without a newline is imported with a warning, so use --follow for a file that is
+still being written. It waits for whole lines until a signal. It keeps the file open even if
+that is renamed, and fails if the file shrinks. For rotated logs, see docs/servers/audit-log.md.
+
 The lines of a pipe are sent as they arrive. At a signal or a bad line, the pipe's whole lines
-before it are appended within --timeout, and the exit code is 1. A last line without a newline
-is imported with a warning, so read a file that is still being written through 'tail -f'.
-For a log that is rotated, see docs/servers/audit-log.md.
+before it are appended within --timeout, and the exit code is 1; at a signal with --follow, 0.
 
 The journal FILE.import records the progress. To continue after an interruption, or with a
 file that has grown, run the command again with the same input from line 1: no value is
 appended twice, and any other input is refused. If an import was cut off with values in
 flight, continue before the list has used 1,024 other sessions. Only one import can use a
 journal at a time; the lock file FILE.import.lock remains, and may be removed afterwards.
-To import a file again, remove its journal first.`,
+To append all values of a file a second time, remove its journal first.`,
 		Example: `  paxos import servers list.ndjson
   paxos import servers names.txt --format text
   seq 1000 | paxos import servers - --journal numbers.import
-  tail -n +1 -f app.log | paxos import servers - --format text --journal app.import`,
+  paxos import servers app.log --format text --lenient --follow`,
 		Annotations: cli.ExitsTo(cli.ExitStorage).With(cli.ExitRefused, "another import uses the journal").With(cli.ExitStorage, "the file or the journal cannot be read or written"),
 		Args:        cobra.ExactArgs(2),
 		RunE:        cli.Action(f.run),
@@ -77,6 +87,8 @@ To import a file again, remove its journal first.`,
 	f.Register(cmd)
 	cmd.Flags().StringVar(&f.journal, "journal", "", "`JOURNAL` file that records the progress (default: FILE.import)")
 	cmd.Flags().StringVar(&f.format, "format", "auto", "`FORMAT` of FILE: json, values, text or auto")
+	cmd.Flags().BoolVar(&f.lenient, "lenient", false, "keep a line that cannot be a value as text, in pieces if it is too long")
+	cmd.Flags().BoolVar(&f.follow, "follow", false, "wait for more lines at the end of FILE, until a signal")
 	f.maxValue.Register(cmd, "; the servers must allow it")
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON")
 	return cmd
@@ -176,13 +188,16 @@ func (f *importFlags) open(ctx context.Context, path string) (io.ReadCloser, err
 func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recovery.Journal, in io.Reader) error {
 	r := importReport{Before: j.Done, Journal: f.journal}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
+	var stderr sync.Mutex // a file is read during the appends
 	note := func(format string, args ...any) {
+		stderr.Lock()
+		defer stderr.Unlock()
 		status.Clear()
 		cli.StderrOf(cmd)(format, args...)
 	}
 	isPipe := !input.IsRegular(in)
 	show := status.Update
-	if isPipe {
+	if isPipe || f.follow {
 		show = status.Show // the last count may stand for days
 	}
 	if isPipe && j.Ahead > 0 { // a pipe with fewer lines looks like an import that hangs
@@ -194,14 +209,31 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 		Format:   importFormats[f.format],
 		Journal:  j,
 		MaxValue: int(f.maxValue),
-		Progress: func(done uint64) { show("%s values appended", terminal.Number(done)) },
-		Follow:   isPipe,
-		Grace:    cli.Seconds(f.Timeout),
+		Progress: func(done uint64) {
+			stderr.Lock()
+			defer stderr.Unlock()
+			show("%s values appended", terminal.Number(done))
+		},
+		Lenient: f.lenient,
+		Changed: func(line uint64) {
+			r.Changed++
+			if bits.OnesCount64(r.Changed) == 1 { // an import may run for months, and any number of lines may be bad
+				note("note: line %d cannot be a value as it is, and is kept as text (%s so far)", line, terminal.Count(r.Changed, "line", "lines"))
+			}
+		},
+		Follow:  isPipe || f.follow,
+		Growing: f.follow,
+		Grace:   cli.Seconds(f.Timeout),
 	}
 	start := time.Now()
 	err := m.Run(cmd.Context())
 	status.Clear()
-	if err != nil {
+	// A signal is the normal end of --follow, unless it has cut a request off.
+	stopped := f.follow && errors.Is(err, context.Canceled) && j.Ahead == j.Done && !errors.As(err, new(*listclient.Error))
+	if err != nil && !stopped {
+		if r.Changed > 0 {
+			note("note: this run has read %s", terminal.Count(r.Changed, "bad line", "bad lines"))
+		}
 		return explainStop(cmd.Context(), err, j)
 	}
 	r.Appended = j.Done - r.Before
@@ -219,7 +251,7 @@ func withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
 			note(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
 		},
 		Unfinished: func(line uint64) {
-			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'tail -n +1 -f FILE | paxos import CLUSTER - --journal JOURNAL'", line)
+			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'paxos import CLUSTER FILE --follow'", line)
 		},
 	}
 }
@@ -244,7 +276,8 @@ func explainStop(ctx context.Context, err error, j *recovery.Journal) error {
 // importReport describes a finished import.
 type importReport struct {
 	Appended uint64  `json:"appended"`
-	Before   uint64  `json:"before"` // by earlier runs of the same import
+	Before   uint64  `json:"before"`  // by earlier runs of the same import
+	Changed  uint64  `json:"changed"` // lines that --lenient has kept as text in this run
 	Last     uint64  `json:"last_index"`
 	Seconds  float64 `json:"seconds"`
 	Journal  string  `json:"journal"`
@@ -255,6 +288,9 @@ func (r importReport) WriteText(out io.Writer) error {
 	text := fmt.Sprintf("%s values appended", terminal.Number(r.Appended))
 	if r.Appended+r.Before > 0 {
 		text += fmt.Sprintf(", the last at index %d", r.Last)
+	}
+	if r.Changed > 0 {
+		text += fmt.Sprintf("; %s kept as text", terminal.Count(r.Changed, "bad line", "bad lines"))
 	}
 	if r.Before > 0 {
 		text += fmt.Sprintf("; %s appended by earlier runs (%s)", terminal.Number(r.Before), r.Journal)
