@@ -26,6 +26,7 @@ const outboxExample = "../examples/outbox/"
 type outbox struct {
 	*world
 	file     string
+	source   string // the name that the schema has drawn
 	proxies  []string
 	events   []string      // as the list must have them
 	appended chan struct{} // a proxy holds back the success of an append until this is received
@@ -38,15 +39,33 @@ func newOutbox(t *testing.T, tools kit) *outbox {
 		file:     filepath.Join(t.TempDir(), "app.db"),
 		appended: make(chan struct{}),
 	}
-	schema, err := os.ReadFile(outboxExample + "schema.sql")
-	must(t, err)
-	o.sql(string(schema))
+	o.create()
 	o.proxies = o.through(func(proxy *httputil.ReverseProxy) http.Handler {
 		proxy.ModifyResponse = o.hold
 		return proxy
 	})
 	o.open(o.Addresses(), token)
 	return o
+}
+
+// create runs the schema.
+func (o *outbox) create() {
+	o.events = nil
+	schema, err := os.ReadFile(outboxExample + "schema.sql")
+	must(o, err)
+	o.sql(string(schema))
+	const show = "import sqlite3, sys; print(*sqlite3.connect(sys.argv[1]).execute('SELECT source FROM relay').fetchone(), end='')"
+	source, err := o.python("-c", show, o.file).Output()
+	must(o, err)
+	o.source = string(source)
+}
+
+// another returns a second outbox for the same list.
+func (o *outbox) another() *outbox {
+	other := *o
+	other.file += ".other"
+	other.create()
+	return &other
 }
 
 func (o *outbox) hold(response *http.Response) error {
@@ -89,7 +108,7 @@ func (o *outbox) sql(script string) {
 
 func (o *outbox) insert(count int) {
 	for range count {
-		o.events = append(o.events, fmt.Sprintf(`{"outbox":%d,"event":true}`, len(o.events)+1))
+		o.events = append(o.events, fmt.Sprintf(`{"source":%q,"outbox":%d,"event":true}`, o.source, len(o.events)+1))
 	}
 	o.sql("INSERT INTO outbox (event) VALUES " + strings.Join(slices.Repeat([]string{"('true')"}, count), ","))
 }
@@ -125,7 +144,9 @@ func (o *outbox) drain() {
 	o.Helper()
 	o.insert(1)
 	o.relayUntil(func() bool { return slices.Contains(o.list(), o.events[len(o.events)-1]) })
-	got := slices.DeleteFunc(o.list(), func(v string) bool { return v == "0" })
+	got := slices.DeleteFunc(o.list(), func(v string) bool {
+		return v == "0" || strings.HasPrefix(v, `{"source"`) && !strings.Contains(v, o.source)
+	})
 	if !slices.Equal(got, o.events) {
 		o.Fatalf("the list has %d events, want %d in their order", len(got), len(o.events))
 	}
@@ -184,4 +205,29 @@ func theRelaySendsEachEventOnce(t *testing.T, tools kit) {
 
 	o.post("/v1/trim", fmt.Sprintf(`{"before": %d}`, len(o.list())))
 	o.prints("renew.py", "the list was trimmed")
+}
+
+func renewCountsOnlyItsOwnEvents(t *testing.T, tools kit) {
+	quiet := newOutbox(t, tools)
+	busy := quiet.another()
+	busy.insert(5)
+	busy.drain()
+	quiet.prints("renew.py", "after event 0")
+	quiet.drain()
+	quiet.insert(2) // the other outbox has sent equal events with these ids
+	must(t, quiet.evict())
+	quiet.prints("renew.py", "after event 1")
+	quiet.drain()
+
+	// An older copy of the database uses the ids of sent events again.
+	for _, goBack := range []string{
+		"UPDATE relay SET sent = 3; UPDATE outbox SET event = 'false' WHERE id = 4",
+		"DELETE FROM outbox WHERE id = 4",
+	} {
+		quiet.sql(goBack)
+		quiet.prints("renew.py", "event 4 of the list is not in this database")
+	}
+	quiet.sql("ALTER TABLE outbox RENAME TO old_outbox; ALTER TABLE relay RENAME TO old_relay") // the remedy
+	quiet.create()
+	quiet.drain()
 }

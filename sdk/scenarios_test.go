@@ -73,6 +73,7 @@ func TestEveryClientPassesEveryScenario(t *testing.T) {
 	running.Go(func() {
 		t.Run("own tests", func(t *testing.T) { runOwnTests(t, tools) })
 		t.Run("outbox", func(t *testing.T) { theRelaySendsEachEventOnce(t, tools) })
+		t.Run("two outboxes", func(t *testing.T) { renewCountsOnlyItsOwnEvents(t, tools) })
 		for _, h := range hosts {
 			t.Run("under "+h.name, func(t *testing.T) { h.keepsEachValue(t, tools) })
 		}

@@ -21,11 +21,12 @@ if db.execute("SELECT session FROM relay").fetchone() == (None,):
     db.execute("UPDATE relay SET session = ? WHERE session IS NULL", [log.open_session()])
 
 while True:
-    session, sent = db.execute("SELECT session, sent FROM relay").fetchone()
+    session, sent, source = db.execute("SELECT session, sent, source FROM relay").fetchone()
     rows = db.execute("SELECT id, event FROM outbox WHERE id > ? ORDER BY id LIMIT 100", [sent]).fetchall()
     if not rows:
         time.sleep(0.05)
         continue
-    advanced = log.append_in(session, [{"outbox": number, "event": json.loads(event)} for number, event in rows])
+    values = [{"source": source, "outbox": number, "event": json.loads(event)} for number, event in rows]
+    advanced = log.append_in(session, values)
     # After a crash here, the same events get the same numbers. The condition keeps a second relay from going back.
     db.execute("UPDATE relay SET session = ?, sent = ? WHERE session = ?", [advanced, rows[-1][0], session])

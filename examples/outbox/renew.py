@@ -3,6 +3,7 @@
 Usage: renew.py [--restored] DATABASE HOST:PORT...      (see docs/servers/building.md)
 """
 
+import json
 import os
 import sqlite3
 import sys
@@ -16,15 +17,28 @@ if len(args) < 2 or not os.path.isfile(args[0]):
 db = sqlite3.connect(args[0], timeout=60, isolation_level=None)
 log = Client(args[1:], token=os.environ.get("LIST_TOKEN"))
 
+marked, source = db.execute("SELECT sent, source FROM relay").fetchone()
+
 # The old session can append nothing more, and it kept the order. So its last event shows how far it got.
-sent = max((e.value.get("outbox", 0) for e in log.read() if isinstance(e.value, dict)), default=0)
+sent = 0
+for value in (entry.value for entry in log.read()):
+    if not (isinstance(value, dict) and "outbox" in value and value.get("source") == source):
+        continue
+    sent = max(sent, value["outbox"])
+    # An event that is not marked must be the row with its id, or the relay would skip that row.
+    if value["outbox"] > marked:
+        row = db.execute("SELECT event FROM outbox WHERE id = ?", [value["outbox"]]).fetchone()
+        if not row or json.loads(row[0]) != value["event"]:
+            sys.exit(
+                f"event {value['outbox']} of the list is not in this database, which may be a copy or an old backup; "
+                "rename both tables, run schema.sql, and insert the events that the list lacks"
+            )
 if not sent and log.length() and not any(e.index == 0 for e in log.read(limit=1)):
     sys.exit(
-        "the list was trimmed, and has no event of the outbox; ask its consumers for the last id, "
+        "the list was trimmed, and has no event of this outbox; ask its consumers for the last id, "
         "and run: UPDATE relay SET session = NULL, sent = ID"
     )
 # Only a restore takes events back. Otherwise this is the wrong list, and the right one would get them twice.
-(marked,) = db.execute("SELECT sent FROM relay").fetchone()
 if sent < marked and not restored:
     sys.exit(f"event {marked} was sent, but this list lacks it; check the addresses, or after a restore add --restored")
 db.execute("UPDATE relay SET session = NULL, sent = ?", [sent])
