@@ -13,6 +13,7 @@ from ._connection import Wait
 from ._errors import Error, Outcome, failure, with_outcome
 from ._fork import PerProcess
 from ._io import IO
+from ._iterators import taking
 from ._reader import Position, Reader
 from ._retry import Retry
 from ._servers import TLS, Servers
@@ -50,12 +51,12 @@ class Calls:
     async def _append_all(
         self, values: Iterable[object], atomic: bool, if_length: int | None, timeout: float | None
     ) -> list[int]:
-        texts = encode_all(values)
-        appender = self._appender.get()
-        if if_length is not None or atomic:
-            condition = '"atomic":true,' if if_length is None else f'"if_length":{natural(if_length)},'
-            return await appender.append(self._io, texts, condition, self._limit(timeout))
-        return await self._append_parts(appender, texts, timeout)
+        with taking(values, encode_all) as texts:
+            appender = self._appender.get()
+            if if_length is not None or atomic:
+                condition = '"atomic":true,' if if_length is None else f'"if_length":{natural(if_length)},'
+                return await appender.append(self._io, texts, condition, self._limit(timeout))
+            return await self._append_parts(appender, texts, timeout)
 
     async def _append_parts(self, appender: Appender, texts: list[bytes], timeout: float | None) -> list[int]:
         deadline = time.monotonic() + self._limit(timeout)
@@ -79,16 +80,16 @@ class Calls:
 
     async def _append_in(self, text: str, values: Iterable[object], timeout: float | None) -> str:
         session = Session.parse(text)
-        texts = encode_all(values)
-        if len(texts) > WINDOW:
-            raise ValueError(f"append_in takes up to {WINDOW} values, not {len(texts)}; save the session between batches")
-        first = session.seq
-        try:
-            if texts:
-                await self._append_compared(session, texts, timeout)
-        except Error as error:
-            raise session.explain(error, first) from None
-        return session.text()
+        with taking(values, encode_all) as texts:
+            if len(texts) > WINDOW:
+                raise ValueError(f"append_in takes up to {WINDOW} values, not {len(texts)}; save the session between batches")
+            first = session.seq
+            try:
+                if texts:
+                    await self._append_compared(session, texts, timeout)
+            except Error as error:
+                raise session.explain(error, first) from None
+            return session.text()
 
     async def _append_compared(self, session: Session, texts: list[bytes], timeout: float | None) -> None:
         """Appends in a saved session. The servers accept any retry of a trimmed value, so this fails for one."""
