@@ -1,6 +1,6 @@
 // The connections that fetch keeps. They cannot be seen or closed, but aborting a request closes its connection.
 
-const { process, setImmediate } = /** @type {any} */ (globalThis);
+const { process, MessageChannel } = /** @type {any} */ (globalThis);
 
 /** Any platform but Node is treated as a browser. */
 export const IN_BROWSER = process?.release?.name !== "node";
@@ -69,8 +69,8 @@ export class Pool {
    */
   async send(path, request) {
     // Node frees a connection a moment after its response. A caller that continues at once would need a new one, and its lookup.
-    // Test frameworks remove setImmediate, or stop it beside a mock of fetch.
-    if (!IN_BROWSER && setImmediate && this.#fetch === globalThis.fetch) await new Promise((resolve) => setImmediate(resolve));
+    // Test frameworks that imitate a browser remove MessageChannel.
+    if (!IN_BROWSER && MessageChannel && this.#fetch === globalThis.fetch) await nextTurn();
     const send = this.#fetch; // a browser's fetch must not be called as a method
     const began = performance.now();
     const response = await send(this.#url + path, request);
@@ -130,6 +130,22 @@ export class Pool {
     this.#size = Math.min(this.#size, alive); // so a server that stays silent is not swept again
     return alive > 0;
   }
+}
+
+/**
+ * Waits for the next turn of the event loop. It uses no timer, because a program's tests may have stopped them all.
+ * @returns {Promise<void>}
+ */
+function nextTurn() {
+  const { port1, port2 } = new MessageChannel();
+  return new Promise((resolve) => {
+    port1.addEventListener("message", () => {
+      port1.close();
+      resolve();
+    });
+    port1.start();
+    port2.postMessage(null);
+  });
 }
 
 /**

@@ -1,6 +1,7 @@
 // What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { Readable } from "node:stream";
@@ -57,6 +58,8 @@ test("bad arguments fail at once", async () => {
     () => log.append(1, { timeout: 0 }),
     () => log.append(1, 0),
     () => log.appendAll("text"),
+    () => log.appendAll([1].values()), // a repeated call would find it used up
+    async () => log.appendIn(await log.openSession(), [1].values()),
     () => log.appendIn(undefined, [1]),
     async () => log.appendIn(await log.openSession(), "text"),
     async () => log.appendIn(await log.openSession(), [1], { atomic: true }),
@@ -240,4 +243,23 @@ test("calls that follow each other need one connection, and so one lookup", asyn
   const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity });
   for (let i = 0; i < 3; i++) await log.length();
   assert.equal(sockets.size, 1);
+});
+
+test("calls that need no retry succeed under fake timers", () => {
+  const fake = `mock.timers.enable({ apis: ["setTimeout", "setInterval", "setImmediate"] });`;
+  const load = `const { Client } = await import(${JSON.stringify(new URL("../src/index.js", import.meta.url))});`;
+  const imitateBrowser = `await fetch("data:,"); delete globalThis.MessageChannel;`; // Node's fetch needs it while it loads
+  for (const setUp of [fake + load, load + fake, imitateBrowser + fake + load]) {
+    const program = `
+      import { mock } from "node:test";
+      ${setUp}
+      const log = new Client([process.env.LIST_SERVER], { token: process.env.LIST_TOKEN });
+      const start = await log.append("faked");
+      await log.appendIn(await log.openSession(), [1]);
+      for await (const entry of log.read({ start, limit: 1 })) console.log(entry.value);
+      console.log((await log.watch({ start }).next()).value.value);
+      process.exit();`;
+    const options = { encoding: "utf8", timeout: 60_000 };
+    assert.equal(execFileSync(process.execPath, ["--no-warnings", "--input-type=module", "-e", program], options), "faked\nfaked\n");
+  }
 });
