@@ -177,6 +177,7 @@ func TestAValueCannotControlATerminalAndAPipeGetsItExactly(t *testing.T) {
 	for _, args := range [][]string{
 		{"list", s.File()}, {"list", s.File(), "--json"}, {"append", s.File(), "1"}, {"export", s.File()},
 		{"inspect", "list", s.DataDir(1), "--output", "json"},
+		{"list", s.File(), "--format", "text"}, {"export", s.File(), "--format", "text"},
 	} {
 		contains(t, s.paxos(args...), value)
 		terminal, master := needs.Terminal(t)

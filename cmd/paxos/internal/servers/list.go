@@ -16,6 +16,7 @@ import (
 // listCommandFlags are the flags of list.
 type listCommandFlags struct {
 	cli.ListFlags
+	format cli.ValueFormat
 	from   uint64
 	last   uint64
 	limit  uint64
@@ -32,7 +33,7 @@ func NewList() *cobra.Command {
 		Short: "Print the list, one value per line",
 		Long: `Print the list, one value per line.
 
-Integers are printed as they are, strings in JSON. The output includes every value that
+By default, values are printed in JSON. The output includes every value that
 was acknowledged before the command started. With --local one server prints its own
 copy, which is fast and needs no majority, but the newest values may be missing; stderr
 shows how old the copy may be.
@@ -41,10 +42,13 @@ On a terminal, characters that would control it or reorder its text are shown as
 Pipes and files get the exact bytes.
 
 If the list is trimmed, the output begins with the first retained value, and stderr shows its
-index. The output never skips a value: if the next one was trimmed, the exit code is 6.`,
+index. The output never skips a value: if the next one was trimmed, the exit code is 6.
+
+If --follow gives up, as when no server answers for --timeout, its error names the index to
+continue from. That index does not hold after a restore.`,
 		Example: `  paxos list servers
   paxos list servers --from 1000 --limit 10
-  paxos list servers --last 20 --follow
+  paxos list servers --last 20 --follow --format text
   paxos list servers --follow --json`,
 		Annotations: cli.ExitsTo(cli.ExitUsage).With(cli.ExitTrimmed, cli.ExitMeanings[cli.ExitTrimmed]),
 		Args:        cobra.ExactArgs(1),
@@ -52,6 +56,7 @@ index. The output never skips a value: if the next one was trimmed, the exit cod
 	}
 	f.Register(cmd)
 	f.RegisterServer(cmd)
+	f.format.Register(cmd, "json")
 	flags := cmd.Flags()
 	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value to print, from 0 (default: the first retained one)")
 	flags.Uint64Var(&f.last, "last", 0, "begin with the last `N` values, as far as they are retained; 0: only new ones, with --follow")
@@ -77,7 +82,7 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 	read := func(from uint64) cli.ListEntries {
 		switch {
 		case f.follow:
-			return c.Watch(ctx, from)
+			return namingNext(c.Watch(ctx, from), from, cmd.Flags().Changed("last"))
 		case f.local:
 			return c.Local("").List(ctx, from, &fresh)
 		}
@@ -103,6 +108,29 @@ func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
 		return nil // stopped by a signal
 	}
 	return err
+}
+
+// namingNext adds the index to continue from to the error of a watch that begins at next.
+func namingNext(watch cli.ListEntries, next uint64, hasLast bool) cli.ListEntries {
+	return func(yield func(listclient.Entry, error) bool) {
+		for e, err := range watch {
+			switch {
+			case err == nil:
+				next = e.Index + 1
+			case errors.Is(err, listclient.ErrTrimmed), errors.Is(err, listclient.ErrOtherCluster):
+				// The next value is gone, or its index belongs to another list.
+			case next == listclient.FromFirst:
+				err = fmt.Errorf("%w; continue with --from 0, or without --from if the list is trimmed", err)
+			case hasLast:
+				err = fmt.Errorf("%w; continue with --from %d in place of --last", err, next)
+			default:
+				err = fmt.Errorf("%w; continue with --from %d", err, next)
+			}
+			if !yield(e, err) {
+				return
+			}
+		}
+	}
 }
 
 // length returns the length of the list that is printed.
@@ -147,5 +175,5 @@ func (f *listCommandFlags) line(e listclient.Entry) []byte {
 	if f.json {
 		return fmt.Appendf(nil, `{"index":%d,"value":%s}`, e.Index, e.Value)
 	}
-	return e.Value.Payload()
+	return f.format.Line(e.Value.Payload())
 }

@@ -23,6 +23,7 @@ import (
 // exportFlags are the flags of export.
 type exportFlags struct {
 	cli.ListFlags
+	format  cli.ValueFormat
 	out     string
 	from    uint64
 	limit   uint64
@@ -41,12 +42,12 @@ func NewExport() *cobra.Command {
 
 ` + sourceHelp + `
 
-Each line is a value in JSON (NDJSON). 'paxos import' reads this format. If import could
-mistake the first object for a line of --indexes, every object is written as {"value":...}.
+By default, each line is a value in JSON (NDJSON). 'paxos import' reads this format. If import
+could mistake the first object for a line of --indexes, every object is written as {"value":...}.
 
 An export from running servers contains every value that was acknowledged
 before it began. The folder of a multicast acceptor or learner provides the
-lines that clients sent.
+lines that clients sent, unchanged in either --format.
 
 With --out the file must not exist, and appears under its name only when it is complete.
 
@@ -57,12 +58,14 @@ If a folder is damaged, --skip-damaged writes all readable values
 and reports the missing ones on stderr; --indexes adds the index of each value.`,
 		Example: `  paxos export servers > list.ndjson
   paxos export 10.0.0.1:5000 --out list.ndjson --from 1000 --limit 50
+  paxos export servers --format text --out app.log
   paxos export data --indexes --skip-damaged`,
 		Annotations: cli.ExitsTo(cli.ExitTrimmed).With(cli.ExitCorrupt, "store corrupt; with --skip-damaged: values are missing"),
 		Args:        cobra.ExactArgs(1),
 		RunE:        cli.Action(f.run),
 	}
 	f.Register(cmd)
+	f.format.Register(cmd, "indexes")
 	flags := cmd.Flags()
 	flags.StringVar(&f.out, "out", "", "write to a new `FILE` (default: stdout)")
 	flags.Uint64Var(&f.from, "from", 0, "index `N` of the first value, from 0 (default: the first retained one)")
@@ -116,6 +119,8 @@ type valueExport struct {
 	logf   func(format string, args ...any)
 	out    *bufio.Writer
 	count  uint64
+
+	verbatim bool // the values are lines of multicast clients, even those that look like JSON
 
 	// The first object decides how import reads all of them.
 	objectsDecided bool
@@ -179,7 +184,7 @@ func (x *valueExport) fromFolder(ctx context.Context, s listSource) (err error) 
 	}
 	defer stopped.Close()
 	defer func() { err = trimmedFailure(err) }()
-	x.objectsDecided = stopped.Role() != protocol.RoleServer // the lines of multicast clients stay as they are
+	x.verbatim = stopped.Role() != protocol.RoleServer
 	x.logf("%s", stopped.About())
 	for _, reason := range stopped.Unknown() {
 		x.logf("note: %s", reason)
@@ -226,7 +231,8 @@ func (x *valueExport) skipped(first, last uint64, damage error) error {
 
 // entry writes one value.
 func (x *valueExport) entry(index uint64, payload []byte) (err error) {
-	object := len(payload) > 0 && payload[0] == '{'
+	writesJSON := !x.verbatim && !x.flags.format.Text
+	object := writesJSON && len(payload) > 0 && payload[0] == '{'
 	if object && !x.objectsDecided {
 		// Not IsWrapper: the file may be imported by an earlier release.
 		x.objectsDecided, x.wrapsObjects = true, input.ResemblesWrapper(payload)
@@ -237,6 +243,9 @@ func (x *valueExport) entry(index uint64, payload []byte) (err error) {
 	case object && x.wrapsObjects:
 		_, err = fmt.Fprintf(x.out, "{\"value\":%s}\n", payload)
 	default:
+		if !x.verbatim {
+			payload = x.flags.format.Line(payload)
+		}
 		x.out.Write(payload)
 		err = x.out.WriteByte('\n')
 	}
