@@ -117,8 +117,8 @@ func (m *Import) begin(ctx context.Context) {
 	m.pipe = nil
 	m.growing = nil
 	if file := input.Regular(in); file != nil && m.Follow && m.Growing {
-		m.growing = input.NewGrowing(file)
-		m.growing.AtEnd = errTooShort // the file had the journal's lines before the journal did, so they cannot be late
+		// The file had the journal's lines before the journal did, so there is no point in waiting for these.
+		m.growing = input.NewGrowing(file, errTooShort)
 		in = m.growing
 	}
 	if m.Follow {
@@ -154,7 +154,7 @@ func withGrace(parent context.Context, grace time.Duration) (context.Context, fu
 // appendRest appends the values that no earlier run has sent, up to the end of the input or its first error.
 func (m *Import) appendRest(ctx context.Context) error {
 	if m.growing != nil {
-		m.growing.AtEnd = nil
+		m.growing.Wait()
 	}
 	if m.Follow {
 		m.pipe.Flush = func() error {

@@ -125,16 +125,39 @@ func TestAFollowedFileMustNotShrink(t *testing.T) {
 }
 
 func TestAFollowerWaitsForTheEndOfALineThatItsJournalHas(t *testing.T) {
-	for rest, want := range map[string]string{"\nb\n": "canceled", "000\n": "tail -n +2 -f FILE"} {
+	for _, c := range []struct{ rest, end, list string }{
+		{"\nb\n", "canceled", `"a" "paid 25" "b"`},
+		{"000\n", "tail -n +2 -f FILE", `"a" "paid 25"`},
+	} {
 		withPipeRig(t, func(t *testing.T, r *pipeRig) {
 			must(t, r.importFile("a\npaid 25"))
 			r.follow()
-			r.log(rest)
+			r.log(c.rest)
 			r.pause(time.Second)
 			r.signal()
-			r.endsWith(want)
+			r.endsWith(c.end)
+			r.has(c.list)
 		})
 	}
+}
+
+func TestAFollowerWhoseLimitGivesFewerValuesNamesTheEarlierLimit(t *testing.T) {
+	withLenientRig(t, func(t *testing.T, r *pipeRig) {
+		must(t, r.importFile("a\nb\n1234567890123\n"))
+		r.limit = 100
+		r.follow()
+		r.endsWith("written with --lenient --max-value 12;")
+	})
+}
+
+// A progress bar writes CRs. Whether they end lines is not known before an LF, the end of the file, or 1 MiB.
+func TestASignalSendsNoPieceBeforeTheLineEndsAreKnown(t *testing.T) {
+	withLenientRig(t, func(t *testing.T, r *pipeRig) {
+		r.log(strings.Repeat("10%\r", maxLine(tinyLimit)))
+		r.follow()
+		r.stop()
+		r.has("")
+	})
 }
 
 func TestAFailedAppendEndsAFollowerWhoseFileIsQuiet(t *testing.T) {

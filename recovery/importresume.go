@@ -10,8 +10,8 @@ import (
 )
 
 // importTheRest is the remedy for a journal that cannot continue, although the list may have a part of the input.
-const importTheRest = "find the last line that the list has (paxos list CLUSTER --last 20), and if the next one is line N, run: " +
-	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags (docs/servers/audit-log.md)"
+const importTheRest = "find the first line N that the list lacks, or has only in part (paxos list CLUSTER --last 20), and run " +
+	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags and an explicit --format (docs/servers/audit-log.md)"
 
 // sameInput is the remedy for an input that does not match the journal.
 const sameInput = "use the original file from its first line, including any rotated part, or another --journal for other values. " +
@@ -35,8 +35,9 @@ func (m *Import) resume(ctx context.Context) (unconfirmed []value.Value, err err
 		if err == nil {
 			err = m.compare(n, before)
 		}
+		readFailed := m.lines.in.Err() != nil && !errors.Is(err, errTooShort)
 		switch {
-		case err != nil && m.lines.in.Err() == nil && m.settingsDiffer():
+		case err != nil && !readFailed && m.settingsDiffer():
 			return nil, fmt.Errorf("the values up to line %d differ from those in %s, which was written with %s; this run has %s; use the earlier flags",
 				m.lines.line, j.path, settingFlags(j.Lenient, j.MaxValue), settingFlags(m.Lenient, m.lines.limit))
 		case err != nil && n <= j.Done:

@@ -77,7 +77,8 @@ func (x *exchange) bulkDecoder() (d decoder, err error) {
 
 // reportRefusal logs and counts a batch that would be refused again: a shipper drops it, or repeats it for ever.
 func (x *exchange) reportRefusal(rt *route, err error) {
-	if x.code/100 != 4 || x.code == http.StatusTooManyRequests {
+	senderLeft := x.r.Context().Err() != nil
+	if x.code/100 != 4 || x.code == http.StatusTooManyRequests || senderLeft {
 		return
 	}
 	x.s.metrics.refusedBatches.Inc()

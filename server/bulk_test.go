@@ -130,6 +130,9 @@ func TestRefusedBatchesAreCountedAndLoggedAtABoundedRate(t *testing.T) {
 		// None of these is a batch that will be refused again.
 		f.ships(1, "a", asText)
 		f.call("POST", "/v1/list", "{")
+		leaving := f.dial()
+		leaving.send(bulkHead(asText, "Content-Length: 9") + "a")
+		leaving.conn.Close()
 		must(t, f.server.decoding.Acquire(t.Context(), decodingBytes))
 		status, _, _ := f.call("POST", "/v1/values?timeout=1s", "a", asText)
 		f.equal(fmt.Sprint(status), "429")

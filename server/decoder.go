@@ -213,7 +213,7 @@ func (d *decoder) element(s *jsonscan.Scanner, take takeFunc) {
 }
 
 // checkSyntax returns an error if the body is malformed: then the end of an element with a flaw
-// would be a guess. encoding/json accepts invalid UTF-8, half a surrogate pair and deep nesting.
+// would be a guess. encoding/json accepts invalid UTF-8, half a surrogate pair and a depth of 10,000.
 func (d *decoder) checkSyntax(start int, f *flaw) error {
 	d.wellFormed = d.wellFormed || json.Valid(d.text)
 	if d.wellFormed {

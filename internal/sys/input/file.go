@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"runtime"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -60,18 +61,20 @@ const (
 	lastBytes = 1024
 )
 
-// Growing reads a regular file that is still being written. At the end of the file,
-// Read waits for more, until the file is closed. It never returns io.EOF.
+// Growing reads a regular file that is still being written. It never returns io.EOF.
 type Growing struct {
-	// AtEnd, if not nil, is returned instead of waiting, unless the file ends within a line.
-	AtEnd error
-
-	file File
-	last []byte // the end of the text that Read has returned
+	file  File
+	last  []byte // the end of the text that Read has returned
+	atEnd error
+	waits atomic.Bool // see Wait
 }
 
-// NewGrowing returns a reader that begins at the file's offset.
-func NewGrowing(file File) *Growing { return &Growing{file: file} }
+// NewGrowing returns a reader that begins at the file's offset. If the file ends within a line, Read
+// waits for more, until the file is closed. If it ends after a line, Read returns atEnd, until Wait is called.
+func NewGrowing(file File, atEnd error) *Growing { return &Growing{file: file, atEnd: atEnd} }
+
+// Wait makes Read wait at every end of the file.
+func (g *Growing) Wait() { g.waits.Store(true) }
 
 func (g *Growing) Read(to []byte) (int, error) {
 	offset, err := g.file.Seek(0, io.SeekCurrent)
@@ -93,8 +96,8 @@ func (g *Growing) Read(to []byte) (int, error) {
 			return n, nil
 		}
 		inLine := len(g.last) > 0 && g.last[len(g.last)-1] != '\n'
-		if g.AtEnd != nil && !inLine {
-			return 0, g.AtEnd
+		if !inLine && !g.waits.Load() {
+			return 0, g.atEnd
 		}
 	}
 }

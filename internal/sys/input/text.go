@@ -170,8 +170,8 @@ func lines(in io.Reader) io.Reader {
 		switch {
 		case bytes.IndexByte(block[:n], '\n') >= 0:
 			return whole
-		case err != nil && err != io.EOF: // a signal may have come before the LF
-			return whole
+		case err != nil && err != io.EOF: // a signal has come before the line ends are known
+			return rest
 		case err == nil && len(seen) < lookAhead:
 		case bytes.IndexByte(seen, '\r') >= 0:
 			return loneCR{whole}

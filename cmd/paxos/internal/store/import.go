@@ -205,7 +205,7 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 	}
 	m := recovery.Import{
 		Target:   c,
-		In:       withNotes(in, note),
+		In:       f.withNotes(in, note),
 		Format:   importFormats[f.format],
 		Journal:  j,
 		MaxValue: int(f.maxValue),
@@ -244,14 +244,15 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 
 // withNotes makes the guesses of an import visible: a user's own object can
 // equal a line of an export, and a half-written line looks like a finished one.
-func withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
+func (f *importFlags) withNotes(in io.Reader, note func(format string, args ...any)) io.Reader {
 	return input.Watched{
 		Reader: in,
 		Unwrapping: func(line uint64) {
 			note(`note: line %d looks like a line of 'paxos export', so only the field "value" of each object is imported; --format values imports whole objects`, line)
 		},
 		Unfinished: func(line uint64) {
-			note("warning: line %d has no newline, and was imported as it is; for a file that is still being written, use 'paxos import CLUSTER FILE --follow'", line)
+			note("warning: line %d has no newline, and was imported as it is; import a file that is still being written "+
+				"by its name, with --follow --journal %s and your other flags", line, terminal.ShellWords(f.journal))
 		},
 	}
 }
