@@ -71,7 +71,7 @@ func TestALenientImportKeepsEveryLine(t *testing.T) {
 }
 
 func TestARefusalNamesTheSwitchAndItsJournalAcceptsIt(t *testing.T) {
-	for _, bad := range []string{"\xfc", "{", `"1234567890123"`, strings.Repeat(" ", maxLine(tinyLimit)) + "3"} {
+	for _, bad := range []string{"\xfc", "{", `"1234567890123"`, strings.Repeat(" ", maxLine(tinyLimit)) + "3", "3" + strings.Repeat(" ", maxLine(tinyLimit)) + "4"} {
 		withPipeRig(t, func(t *testing.T, r *pipeRig) {
 			r.format = JSONValues
 			r.limit = tinyLimit
