@@ -348,21 +348,6 @@ func TestAMachineThatMustBeginWithAnImageIsNotAskedForASnapshot(t *testing.T) {
 	})
 }
 
-func TestAMachineThatHadToBeginWithAnImageNeverGetsTheFirstCommand(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		nodes := newNodes(t, 3)
-		n := often(nodes[2:])[0] // the others keep all commands
-		startRebuilding(t, nodes, 3000)
-		dropped(t, n, 1024)
-		n.stop()
-		n.moveFolder()
-		n.start()
-		n.stop()
-		n.garble(storage.DatabaseName)
-		n.wantMachineRefused("restart the process")
-	})
-}
-
 // moveFolder makes the next start of a stopped node the first one that this process knows.
 func (n *testNode) moveFolder() {
 	moved := filepath.Join(n.t.TempDir(), "moved")

@@ -19,7 +19,7 @@ import (
 // snapshot. This is right for a new machine too, because all machines of a cluster begin with the same state.
 //
 // The exception is a machine whose store lacks the first commands. It may have no state at all until Restore, so
-// no snapshot is taken. Later Readers must then begin with an image, too; see checkNeverRestored.
+// no snapshot is taken. Later Readers of that machine must then begin with an image, too; see checkNeverRestored.
 
 // sample is the output of one call of Snapshot.
 type sample struct {
@@ -152,7 +152,7 @@ func (r *Reader) lacksInitial() bool {
 	return r.use != nil && r.use.inherited && r.use.initial.when == never
 }
 
-var errNoInitial = fmt.Errorf("%w: an earlier Start may have restored it from an image, and this store begins with the first command: restart the process", ErrMachine)
+var errNoInitial = fmt.Errorf("%w: an earlier Start may have restored it from an image, and this store begins with the first command: pass a new machine, or restart the process", ErrMachine)
 
 // passOnInitial lets later Readers find the initial state, when this one has ended.
 func (r *Reader) passOnInitial() {

@@ -86,7 +86,7 @@ func NewUse(machine any, dir string, cluster protocol.ClusterID, origin Origin) 
 		sameCluster := earlier.cluster == cluster
 		sameMachine := (sameDir || sameCluster) && u.hasMachineOf(earlier)
 		sameNode := sameDir && sameCluster && earlier.kind == u.kind
-		if !sameMachine && !sameNode {
+		if !sameMachine && (!sameNode || earlier.initial.when == never) { // a new machine takes its own snapshot
 			continue
 		}
 		u.initial = earlier.initial
