@@ -58,6 +58,7 @@ type Engine struct {
 	failure    error         // of applyCommands or joinLater, for end
 	ended      chan struct{} // closed when everything has ended
 	ending     atomic.Bool   // end has been called
+	failed     atomic.Bool   // an error is ending it, or has
 	logged     sync.Once     // see logFailure
 	mu         sync.Mutex
 	err        error // the first reason; guarded by mu, final after ended
@@ -439,6 +440,7 @@ func (e *Engine) end(reason error) {
 // logFailure logs the first error that ends the engine, because the program may not watch Done.
 func (e *Engine) logFailure(err error) {
 	if err != nil {
+		e.failed.Store(true)
 		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", err) })
 	}
 }

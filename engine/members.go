@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/core/health"
 	"paxos/internal/sys/config"
 	"paxos/node"
 	"paxos/protocol"
@@ -142,11 +143,16 @@ func (e *Engine) StatusContext(ctx context.Context) (Status, error) {
 
 // Figures returns the metrics of the node, or false if there are none yet. It waits for about a second at most,
 // and then returns older ones. Package engine/metrics exports them, and those of MachineFigures, to Prometheus.
+// After the end, it returns the last ones, for a node that neither leads nor votes, with the Condition "stopped" or "failed".
 func (e *Engine) Figures() (Figures, bool) {
 	if !e.hasJoined() {
 		return Figures{}, false
 	}
-	return e.node.Figures()
+	f, known := e.node.Figures()
+	if f.Condition == health.Stopped && e.failed.Load() {
+		f.Condition = health.Failed
+	}
+	return f, known
 }
 
 // Peers returns the status of the connections to the other nodes.

@@ -43,7 +43,7 @@ const probeTimeout = time.Second
 // Figures returns the figures of the process, and false before it has restored its store. It is safe
 // for concurrent use, and waits at most 1 s for the event loop, and 0.5 s for the disk. If the loop
 // does not answer in time, Figures.Unanswered is set, and the loop's last answer is returned again,
-// after 10 s without Leads and Leader.
+// after 10 s without Leads and Leader. After the end, the last answer shows a process that neither leads nor votes.
 func (p *Probe) Figures() (Figures, bool) {
 	s := p.target.Load()
 	if s == nil {
@@ -66,9 +66,18 @@ func (p *Probe) Figures() (Figures, bool) {
 			f.Leads = false
 			f.Leader = 0
 		}
-		if f.Stale >= 0 {
-			f.Stale += time.Since(last.at)
-		}
+	}
+	select {
+	case <-s.ended:
+		f.Condition = health.Stopped
+		f.Leads = false
+		f.Leader = 0
+		f.UnheardVoters = 0
+		f.Self.Voter = false
+	default:
+	}
+	if outdated := unanswered > 0 || f.Condition == health.Stopped; outdated && f.Stale >= 0 {
+		f.Stale += time.Since(last.at)
 	}
 	s.addLive(&f)
 	f.Condition, _ = f.Judge(health.MaxStale)

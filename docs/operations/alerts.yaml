@@ -54,6 +54,11 @@ groups:
         expr: paxos_condition{condition=~"disk_hangs|machine_hangs"}
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has made no progress for 20 s: {{ $labels.condition }}"}
+      - alert: PaxosEngineFailed
+        expr: paxos_condition{condition="failed"}
+        for: 1m
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }}: an error has ended an engine, and its program has not started it again"}
       - alert: PaxosMemberSick
         expr: max without (condition) (paxos_condition{condition=~"busy|recovering|no_space|cut_off|bad_link"} or count_over_time(paxos_condition{condition="busy"}[1m]) > ignoring (condition) 0.35 * count_over_time(paxos_loop_unanswered_seconds[1m]) or (paxos_condition{condition=~"behind|restoring|slow"} unless ignoring (condition) paxos_is_voter == 0)) unless paxos_uptime_seconds < 10
         for: 15s

@@ -83,6 +83,90 @@ tests:
           - exp_labels: {severity: ticket, job: paxos-a, instance: n4}
             exp_annotations: {summary: "n4 cannot do its part: paxos status has the reason"}
 
+  - name: group a has failed on n1, b has stopped everywhere, c has left n1, d starts again, and e has failed everywhere
+    interval: 15s
+    input_series:
+      - {series: 'up{job="paxos-a", instance="n1"}', values: '1x40'}
+      - {series: 'up{job="paxos-a", instance="n2"}', values: '1x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="a", role="server"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", group="a", condition="failed"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="a"}', values: '0x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="a"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="a"}', values: '3x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1", group="a"}', values: '3x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", group="a", role="server"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2", group="a"}', values: '1x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n2", group="a"}', values: '1x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n2", group="a"}', values: '3x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n2", group="a"}', values: '3x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n3", group="a", role="server"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n3", group="a"}', values: '1x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n3", group="a"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n3", group="a"}', values: '3x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n3", group="a"}', values: '3x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="b", role="server"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", group="b", condition="stopped"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="b"}', values: '0x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="b"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="b"}', values: '2x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1", group="b"}', values: '2x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", group="b", role="server"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n2", group="b", condition="stopped"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2", group="b"}', values: '0x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n2", group="b"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n2", group="b"}', values: '2x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n2", group="b"}', values: '2x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="c", role="server"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", group="c", condition="stopped"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="c"}', values: '0x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="c"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="c"}', values: '2x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1", group="c"}', values: '2x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n2", group="c", role="server"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n2", group="c"}', values: '1x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n2", group="c"}', values: '1x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n2", group="c"}', values: '1x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n2", group="c"}', values: '1x40'}
+      - {series: 'paxos_node_info{job="paxos-a", instance="n1", group="e", role="server"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", group="e", condition="failed"}', values: '1x40'}
+      - {series: 'paxos_is_voter{job="paxos-a", instance="n1", group="e"}', values: '0x40'}
+      - {series: 'paxos_leads{job="paxos-a", instance="n1", group="e"}', values: '0x40'}
+      - {series: 'paxos_voters{job="paxos-a", instance="n1", group="e"}', values: '1x40'}
+      - {series: 'paxos_members{job="paxos-a", instance="n1", group="e"}', values: '1x40'}
+      - {series: 'paxos_condition{job="paxos-a", instance="n1", group="d", condition="failed"}', values: '_x5 1x2 stale'}
+    alert_rule_test:
+      - eval_time: 105s
+        alertname: PaxosEngineFailed
+        exp_alerts:
+          - exp_labels: {severity: page, job: paxos-a, instance: n1, group: a, condition: failed}
+            exp_annotations: {summary: "n1: an error has ended an engine, and its program has not started it again"}
+          - exp_labels: {severity: page, job: paxos-a, instance: n1, group: e, condition: failed}
+            exp_annotations: {summary: "n1: an error has ended an engine, and its program has not started it again"}
+      - eval_time: 6m
+        alertname: PaxosNoLeader
+        exp_alerts:
+          - exp_labels: {severity: page, job: paxos-a, group: b}
+            exp_annotations: {summary: "paxos-a: no leader, so nothing is decided"}
+          - exp_labels: {severity: page, job: paxos-a, group: e}
+            exp_annotations: {summary: "paxos-a: no leader, so nothing is decided"}
+      - eval_time: 6m
+        alertname: PaxosMajorityLost
+        exp_alerts:
+          - exp_labels: {severity: page, job: paxos-a, group: b}
+            exp_annotations: {summary: "paxos-a: no majority of the voters runs"}
+          - exp_labels: {severity: page, job: paxos-a, group: e}
+            exp_annotations: {summary: "paxos-a: no majority of the voters runs"}
+      - eval_time: 6m
+        alertname: PaxosVoterDown
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: paxos-a, group: a}
+            exp_annotations: {summary: "paxos-a: a voter is down or not scraped"}
+          - exp_labels: {severity: ticket, job: paxos-a, group: b}
+            exp_annotations: {summary: "paxos-a: a voter is down or not scraped"}
+          - exp_labels: {severity: ticket, job: paxos-a, group: e}
+            exp_annotations: {summary: "paxos-a: a voter is down or not scraped"}
+      - {eval_time: 6m, alertname: PaxosNoMetrics}
+
   - name: the leader does not hear a voter, which runs in paxos-a, and is down in paxos-b
     interval: 15s
     input_series:

@@ -13,6 +13,9 @@ import (
 // of its state machine. version is the version of the caller's program. If Options.Name is
 // set, it is the label "group" of all metrics. So the collectors of several engines fit one
 // registry, provided that all of them have a name.
+//
+// After the engine has ended, the collector reports a node that neither leads nor votes. It does not follow
+// a new Start: unregister it, and register a new one, as in the example.
 func NewCollector(e *engine.Engine, version string) prometheus.Collector {
 	source := func() (engine.Figures, bool) {
 		f, known := e.Figures()

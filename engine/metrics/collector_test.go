@@ -3,6 +3,9 @@ package metrics
 import (
 	"context"
 	"io"
+	"net/http/httptest"
+	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +14,7 @@ import (
 	"paxos/engine"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/node/metrics"
 )
 
 // must ends the test if an error is not nil.
@@ -25,18 +29,23 @@ func (idle) Snapshot(io.Writer) error { return nil }
 
 func (idle) Restore(io.Reader) error { return nil }
 
-// gathered returns the values of a node's gauges after one command.
-func gathered(t *testing.T, machine engine.Machine) map[string]float64 {
+// start returns a node that has applied one command.
+func start(t *testing.T, machine engine.Machine) *engine.Engine {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	e, err := engine.Start(ctx, engine.Options{Dir: t.TempDir(), Self: "127.0.0.1:7000", Mount: true, Init: true, Machine: machine})
 	must(t, err)
-	defer e.Stop()
+	t.Cleanup(func() { _ = e.Stop() })
 	if _, err := e.Propose(ctx, []byte("a")); err != nil {
 		t.Fatal(err)
 	}
+	return e
+}
+
+// gathered returns the values of a node's gauges after one command.
+func gathered(t *testing.T, machine engine.Machine) map[string]float64 {
 	registry := prometheus.NewPedanticRegistry()
-	registry.MustRegister(NewCollector(e, "v1"))
+	registry.MustRegister(NewCollector(start(t, machine), "v1"))
 	all, err := registry.Gather()
 	must(t, err)
 	values := map[string]float64{}
@@ -86,4 +95,50 @@ func TestSeveralEnginesFitOneRegistry(t *testing.T) {
 		}
 		t.Error("the metric is missing")
 	})
+}
+
+func TestAnEngineThatHasEndedNeitherLeadsNorVotes(t *testing.T) {
+	for name, end := range map[string]func(*testing.T, *engine.Engine){
+		"stopped": func(t *testing.T, e *engine.Engine) { must(t, e.Stop()) },
+		"failed":  func(t *testing.T, e *engine.Engine) { e.Begin([]byte("exit")) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			testbed.Test(t, func(t *testing.T) {
+				e := start(t, exiting{})
+				time.Sleep(time.Second) // until the first heartbeat
+				wantSeries(t, e, "paxos_leads 1", "paxos_is_voter 1", `paxos_condition{condition="ok"} 1`)
+				end(t, e)
+				<-e.Done()
+				wantSeries(t, e, "paxos_leads 0", "paxos_leader_id 0", "paxos_is_voter 0", `paxos_condition{condition="`+name+`"} 1`,
+					"paxos_node_info{", "paxos_members 1", "paxos_voters 1", "paxos_loop_unanswered_seconds 0")
+				if f, known := e.Figures(); !known || f.Length == 0 {
+					t.Errorf("the figures are %+v, %t", f, known)
+				}
+			})
+		})
+	}
+}
+
+// exiting is a machine that ends its engine at the command "exit".
+type exiting struct{ idle }
+
+func (exiting) Apply(command []byte) any {
+	if string(command) == "exit" {
+		runtime.Goexit()
+	}
+	return nil
+}
+
+// wantSeries checks that a scrape has lines that begin with each of the texts.
+func wantSeries(t *testing.T, e *engine.Engine, want ...string) {
+	t.Helper()
+	registry := prometheus.NewPedanticRegistry()
+	registry.MustRegister(NewCollector(e, "v1"))
+	page := httptest.NewRecorder()
+	metrics.Page(registry).ServeHTTP(page, httptest.NewRequest("GET", "/metrics", nil))
+	for _, line := range want {
+		if !strings.Contains(page.Body.String(), "\n"+line) {
+			t.Errorf("the scrape lacks %s", line)
+		}
+	}
 }

@@ -20,7 +20,7 @@ func ofAcceptor(f *node.Figures) acceptor.Stats {
 
 // voting are the metrics of an acceptor, or of the acceptor in a list server.
 var voting = []metric{
-	gauge("paxos_is_voter", "1 if this process is a member that votes; 0 for a learner, and for a member that is new or removed.", func(f *node.Figures) float64 { return boolValue(f.Self.Voter && !f.Removed) }),
+	gauge("paxos_is_voter", "1 if this process is a member that votes; 0 for a learner, and for a member that is new, removed or has ended.", func(f *node.Figures) float64 { return boolValue(f.Self.Voter && !f.Removed) }),
 	gauge("paxos_disk_below_reserve", "1 while this process's own disk is nearly full.", func(f *node.Figures) float64 { return boolValue(f.Low) }),
 	gauge("paxos_ballot_round", "Round of the highest promised ballot.", func(f *node.Figures) float64 { return float64(f.Ballot.Round) }),
 	gauge("paxos_trim_instance", "The last instance whose vote was replaced by the checkpoint.", func(f *node.Figures) float64 { return float64(f.Trim) }),

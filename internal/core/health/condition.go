@@ -7,6 +7,8 @@ type Condition string
 
 // The conditions. The first one that applies is the member's.
 const (
+	Failed         Condition = "failed" // like Stopped, but an error has ended the engine
+	Stopped        Condition = "stopped"
 	Stuck          Condition = "stuck"
 	DiskStalled    Condition = "disk_hangs"
 	MachineStalled Condition = "machine_hangs"
@@ -24,6 +26,8 @@ const (
 )
 
 var problems = map[Condition]string{
+	Failed:         "an error has ended this node; correct the cause that its log names, and start it again",
+	Stopped:        "this node has stopped",
 	Stuck:          "the event loop is stuck: a disk hangs, or its output is not read; check both, and restart the process",
 	DiskStalled:    "the disk hangs; check it (dmesg), and restart or replace the member",
 	MachineStalled: "the state machine hangs in a command or a snapshot; look at the program's goroutines",
@@ -66,7 +70,7 @@ const (
 type Vitals struct {
 	Unanswered time.Duration // for which the event loop has not answered
 	// Found is the result of Member.Stall, or an earlier Condition, of which only such a result counts.
-	// It is Busy while the event loop waits for a disk that has not stalled.
+	// It is Busy while the event loop waits for a disk that has not stalled, and Stopped or Failed after the end.
 	Found      Condition
 	Removed    bool
 	Recovering bool
@@ -84,6 +88,8 @@ type Vitals struct {
 func (v Vitals) Condition() Condition {
 	outOfDate := v.Stale < 0 || v.Stale > v.StaleLimit()
 	switch {
+	case v.Found == Failed || v.Found == Stopped:
+		return v.Found
 	case v.Unanswered >= StuckAfter && v.Found != Busy:
 		return Stuck
 	case v.Found == DiskStalled || v.Found == MachineStalled || v.Found == Restoring:
