@@ -129,7 +129,8 @@ func (p *peerListener) wait() {
 
 // PeerHandler returns a handler for GET PeerPath requests of the other nodes. It is
 // for the caller's own server, with Options.Mount. The server must support HTTP/1.1,
-// because the connections are taken over, and must not wrap its connections.
+// because the connections are taken over, and must not wrap its connections. A middleware that
+// wraps the http.ResponseWriter must give it a method Unwrap; see http.ResponseController.
 func (e *Engine) PeerHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !e.hasJoined() {

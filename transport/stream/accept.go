@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -32,6 +33,11 @@ func (t *Transport) accept(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	conn, buffered, err := http.NewResponseController(w).Hijack()
+	if errors.Is(err, http.ErrNotSupported) && r.ProtoMajor == 1 {
+		t.refuse(w, r, &refusal{http.StatusInternalServerError, "wrapped_writer",
+			fmt.Sprintf("cannot take over the connection from a %T: give that wrapper of the http.ResponseWriter a method Unwrap, or serve the peers' path without its middleware", w)})
+		return
+	}
 	if err != nil {
 		t.refuse(w, r, &refusal{http.StatusHTTPVersionNotSupported, "http_version", "peers must use HTTP/1.1: " + err.Error()})
 		return

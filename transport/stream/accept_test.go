@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"runtime"
 	"strings"
 	"testing"
@@ -258,5 +259,19 @@ func TestASlowRequestIsCutOffByItsServer(t *testing.T) {
 	_, err = io.ReadAll(conn)
 	if timeout := net.Error(nil); errors.As(err, &timeout) && timeout.Timeout() {
 		t.Error("the server still waits")
+	}
+}
+
+func TestAWrappedResponseWriterIsNotBlamedOnTheHTTPVersion(t *testing.T) {
+	s := lonely(t)
+	for version, want := range map[int]string{1: "Unwrap", 2: "must use HTTP/1.1"} {
+		request, err := http.ReadRequest(bufio.NewReader(strings.NewReader(upgradeRequest())))
+		must(t, err)
+		request.ProtoMajor = version
+		answer := httptest.NewRecorder() // it has neither Hijack nor Unwrap
+		s.Handler().ServeHTTP(answer, request)
+		if text := answer.Body.String(); !strings.Contains(text, want) || version == 1 && strings.Contains(text, "HTTP/1.1") {
+			t.Errorf("HTTP/%d: %s", version, text)
+		}
 	}
 }

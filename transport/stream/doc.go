@@ -39,6 +39,7 @@
 //	403 unknown_peer        the sender is not in SetPeers: not a member yet, or not any more
 //	405 method_not_allowed  not GET
 //	426 upgrade_required    no upgrade requested, or another version
+//	500 wrapped_writer      a middleware hides the connection
 //	503 stopping            the server is being stopped
 //	505 http_version        not HTTP/1.1
 //
