@@ -87,7 +87,7 @@ func Start(ctx context.Context, o Options) (*Engine, error) {
 		if o.Listener != nil && !o.Mount {
 			_ = o.Listener.Close() // again, in some cases
 		}
-		return nil, err
+		return nil, o.reword(err)
 	}
 	if err := e.awaitMachine(ctx); err != nil {
 		e.options.endLog() // a machine that hangs keeps the engine from ending
@@ -431,7 +431,7 @@ func (e *Engine) end(reason error) {
 	e.memberList.close()
 	e.options.endLog()
 	e.mu.Lock()
-	e.err = err
+	e.err = e.options.reword(err)
 	e.mu.Unlock()
 	close(e.ended)
 	e.options.host.remove(e)
@@ -441,7 +441,7 @@ func (e *Engine) end(reason error) {
 func (e *Engine) logFailure(err error) {
 	if err != nil {
 		e.failed.Store(true)
-		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", err) })
+		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", e.options.reword(err)) })
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"paxos/acceptor"
 	"paxos/engine/internal/apply"
 	"paxos/internal/core/large"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/peers/discovery"
 	"paxos/node"
 	"paxos/protocol"
@@ -81,6 +82,11 @@ var (
 	// ErrDiskFull is returned when a write failed because the disk, or a quota, is full.
 	ErrDiskFull = storage.ErrDiskFull
 )
+
+// reword fits the remedy in an error of the store to this node.
+func (o *Options) reword(err error) error {
+	return datadir.ReaderOf(protocol.RoleServer, o.Machine != nil).Err(err)
+}
 
 // outcome adds the outcome of a command to its error.
 func outcome(err error) error {

@@ -92,6 +92,9 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err er
 					return nil
 				}
 			}
+			if len(first) > 1 { // the refusal has the remedy; a node without peers may be at its first start
+				cause = datadir.Automatic.Err(cause)
+			}
 			return fmt.Errorf("%w; not rebuilt: %w", cause, err)
 		case errors.As(err, new(folderError)):
 			return fmt.Errorf("rebuild the store in %s: %w; check the disk and its free space", o.Dir, err)
@@ -103,7 +106,7 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err er
 		}
 		r.remind(cause, err)
 		if !pause(ctx, max(rebuildPause, time.Since(began))) {
-			return fmt.Errorf("%w; not rebuilt: %w: %w", cause, err, context.Cause(ctx))
+			return fmt.Errorf("%w; not rebuilt: %w: %w", datadir.Automatic.Err(cause), err, context.Cause(ctx))
 		}
 	}
 }
@@ -170,7 +173,7 @@ func (r *rebuilder) open(ctx context.Context) error {
 		}
 		readAgain := r.mayPass(damage)
 		repaired, err := storage.RepairHead(storage.Options{Dir: r.options.Dir}, func(head []byte) error {
-			r.options.Log.Warn("the head of the list is damaged; asking the peers for its values", "error", damage)
+			r.options.Log.Warn("the head of the list is damaged; asking the peers for its values", "error", datadir.Automatic.Err(damage))
 			if !readAgain {
 				return r.rescue().RepairHead(ctx, head)
 			}
@@ -341,7 +344,7 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	if aside != "" {
 		log = log.With("old_store", filepath.Join(o.Dir, aside))
 	}
-	log.Warn("rebuilding the store as a new member", "cause", cause, "copy_at", p.source.Address)
+	log.Warn("rebuilding the store as a new member", "cause", datadir.Automatic.Err(cause), "copy_at", p.source.Address)
 	if p.spare && r.lacksSpace(r.newBytes(&p.source)) {
 		r.deleteSpare(filepath.Join(o.Dir, aside))
 	}
@@ -378,7 +381,7 @@ func (r *rebuilder) setAside(folder *rebuilds.Folder, p *rebuildPlan) (aside str
 func (r *rebuilder) remind(cause, obstacle error) {
 	if now := time.Now(); now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
-		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", cause, "error", obstacle,
+		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", datadir.Automatic.Err(cause), "error", obstacle,
 			"remedy", "start the other voters, or correct the cause of the error; "+datadir.WithoutMajority+", or restore a backup if none has")
 	}
 }

@@ -30,7 +30,6 @@ func (f *Folder) Remedy() []string {
 
 // replacement returns the steps that replace the store. A voter needs a new number (rule 10).
 func (f *Folder) replacement() []string {
-	const program = "RemoveMember, AddMember, then start it with an empty folder and Options.Join"
 	switch role := f.identity.Role; {
 	case role == protocol.RoleAcceptor:
 		return []string{
@@ -44,9 +43,12 @@ func (f *Folder) replacement() []string {
 			steps = append(steps, "(it then prints the retained list again, also with --out)")
 		}
 		return steps
-	case f.State().Images.Newest.Generation != 0:
-		return []string{program}
+	case f.hasImage():
+		return []string{datadir.Rejoin}
 	}
 	// Until its first image, a program's store looks like a list server's.
-	return []string{fmt.Sprintf("paxos repair rebuild %s --cluster FILE --node HOST:PORT", terminal.ShellWords(f.dir)), "(in a Go program: " + program + ")"}
+	return []string{fmt.Sprintf("paxos repair rebuild %s --cluster FILE --node HOST:PORT", terminal.ShellWords(f.dir)), "(in a Go program: " + datadir.Rejoin + ")"}
 }
+
+// hasImage reports whether the store is known to be that of a program with a state machine.
+func (f *Folder) hasImage() bool { return f.State().Images.Newest.Generation != 0 }

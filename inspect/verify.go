@@ -291,7 +291,8 @@ func (f *Folder) latestVerdict() datadir.Verdict {
 func (f *Folder) marks() (found []Finding) {
 	if verdict := f.latestVerdict(); verdict.Err != nil {
 		f.outage.note(verdict.Err)
-		found = append(found, Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: verdict.Err.Error()})
+		detail := datadir.ReaderOf(f.identity.Role, f.hasImage()).Text(verdict.Err.Error())
+		found = append(found, Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: detail})
 	}
 	if !f.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked) {
 		found = append(found, Finding{File: f.logDir(), Offset: -1, Note: true,

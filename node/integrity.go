@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/version"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
 	"paxos/list"
@@ -138,7 +139,7 @@ func (g *integrity) state(now protocol.Time) Integrity {
 	case len(others) > 0:
 		i.Problem, i.NeedsOperator = contradictionProblem(others, g.machine.HasHistory()), true
 	case damage.Hopeless:
-		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: rebuild the store (docs/reference/recovery.md)", damage.Stuck.Part)
+		i.Problem = fmt.Sprintf("%s is damaged, and cannot be repaired while the process runs: %s", damage.Stuck.Part, datadir.Rebuild)
 		i.NeedsOperator = true
 	case i.Recovering && g.unread:
 		i.Problem = "a part of the log could not be read, and is kept: waiting for a leader, whom a majority of voters with readable logs must elect; " +
@@ -147,9 +148,12 @@ func (g *integrity) state(now protocol.Time) Integrity {
 		i.Problem = "the log was damaged, and votes may be lost: waiting for a leader that a majority of the other voters has elected; " +
 			"start them, or see docs/reference/recovery.md if they are recovering, too"
 	case damage.Stuck != nil && damage.Stuck.Kind == storage.PartCheckpoint:
-		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and rebuild the store (docs/reference/recovery.md)"
+		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and " + datadir.Rebuild
 	case damage.Stuck != nil:
 		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members, or restore a backup (docs/reference/recovery.md)", damage.Stuck.Part)
+	}
+	if i.Problem != "" {
+		i.Problem = g.o.reader().Text(i.Problem)
 	}
 	return i
 }
@@ -162,11 +166,11 @@ func contradictionProblem(members []protocol.NodeID, hasHistory bool) string {
 	}
 	names += strings.ReplaceAll(strings.Trim(fmt.Sprint(members), "[]"), " ", ", ")
 	if !hasHistory {
-		return fmt.Sprintf("the cluster exists already, with other stores for %s: start them on their own folders, without --init; "+
-			"if these are lost, see docs/reference/recovery.md, Wiped stores", names)
+		return fmt.Sprintf("the cluster exists already, with other stores for %s: start them on their own folders, without %s; "+
+			"if these are lost, see docs/reference/recovery.md, Wiped stores", names, datadir.Init)
 	}
 	return fmt.Sprintf("this store knows other stores for %s, so nothing is taken from them: keep this folder, and start them on their own; "+
-		"if these are lost, see docs/reference/recovery.md, Wiped stores; if they have the list that you want, move this folder aside, and run paxos repair rebuild", names)
+		"if these are lost, see docs/reference/recovery.md, Wiped stores; if they have the list that you want, move this folder aside, and %s", names, datadir.Rebuild)
 }
 
 // logCut logs what the start has left out of the log.

@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/base/histogram"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/node/internal/machine"
 	"paxos/protocol"
@@ -215,6 +216,9 @@ func firstMembers(o Options) list.Members {
 
 // servesReaders reports whether clients read the list at random places. A state machine reads it in order.
 func (o *Options) servesReaders() bool { return o.Self.Role == protocol.RoleServer && !o.Images }
+
+// reader fits remedies to this process.
+func (o *Options) reader() datadir.Reader { return datadir.ReaderOf(o.Self.Role, o.Images) }
 
 // listOptions returns the options of a list without a callback.
 func listOptions(o Options) list.Options {

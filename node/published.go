@@ -111,5 +111,5 @@ func fullError(m *machine.Machine) *error {
 	for _, x := range m.LowDisks() {
 		names = append(names, fmt.Sprintf("server %s (%s)", x.ID, x.Address))
 	}
-	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status)")))
+	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status; Engine.Status)")))
 }

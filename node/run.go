@@ -21,7 +21,7 @@ func Run(ctx context.Context, o Options) error {
 	defer logOwner.Close()
 	e, err := open(o)
 	if err != nil {
-		return err
+		return o.reader().Err(err)
 	}
 	e.loop.announce()
 	e.loop.start()
@@ -29,7 +29,7 @@ func Run(ctx context.Context, o Options) error {
 	if errors.Is(err, errUnconfirmed) { // the store is sound, so it is closed cleanly
 		return errors.Join(e.loop.stop(nil), err)
 	}
-	return e.loop.stop(err)
+	return o.reader().Err(e.loop.stop(err))
 }
 
 // announce lets the components publish and log the restored state.

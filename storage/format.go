@@ -52,7 +52,7 @@ func refuseStored(o Options) error {
 		what, err = storedInLog(o)
 	}
 	if err == nil && what != "" {
-		err = fmt.Errorf("%w: %s: the file %q is missing, but %s: not formatted; %s", ErrCorrupt, o.Dir, IdentityName, what, identityRemedy)
+		err = fmt.Errorf("%w: %s: the file %q is missing, but %s: not formatted; %s", ErrCorrupt, o.Dir, IdentityName, what, datadir.NoIdentityRemedy)
 	}
 	return err
 }

@@ -341,20 +341,15 @@ func notFormattedError(o Options) error {
 	}
 	for _, part := range []string{DatabaseName, LogName} {
 		if slices.Contains(names, part) {
-			return fmt.Errorf("%w in %s: there is a %q, but the file %q is missing: if there ever was a store it is damaged, %s; if its first start was interrupted, start it with --init, which refuses where anything is stored",
-				ErrNotFormatted, o.Dir, part, IdentityName, identityRemedy)
+			return fmt.Errorf("%w in %s: there is a %q, but the file %q is missing: if there ever was a store it is damaged; %s; %s",
+				ErrNotFormatted, o.Dir, part, IdentityName, datadir.NoIdentityRemedy, datadir.UnfinishedRemedy)
 		}
 	}
 	if slices.Contains(names, RepairName) { // Init would put an empty list in the place of the restored one
 		return fmt.Errorf("%w in %s: 'paxos restore' or 'paxos repair' has not finished: if it was interrupted, run that command again", ErrNotFormatted, o.Dir)
 	}
-	return fmt.Errorf("%w in %s: %s: name the right folder, or start once with --init (Options.Init) if the cluster is new; "+
-		"a member that has lost its store needs 'paxos repair rebuild'", ErrNotFormatted, o.Dir, found)
+	return fmt.Errorf("%w in %s: %s: %s", ErrNotFormatted, o.Dir, found, datadir.NoStoreRemedy)
 }
-
-// identityRemedy is the remedy for a store without its identity file. It does not suggest restoring
-// the file, because the store could have forgotten votes and would vote again.
-const identityRemedy = "'paxos inspect store' shows what is left of it, and 'paxos repair rebuild' makes it anew from a peer"
 
 // spareBytes is the size of the log's files that are kept for reuse. By
 // default, one image of a state machine releases up to this much of the log.

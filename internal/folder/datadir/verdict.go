@@ -40,12 +40,6 @@ const (
 	Unreadable       // a mark cannot be read
 )
 
-// WithoutMajority is the remedy that remains if no store can be rebuilt.
-const WithoutMajority = "if no majority of the voters can run, stop all servers, and run 'paxos repair new-cluster' with all their folders that have a store"
-
-// Remedy is the remedy for a store that cannot take part.
-const Remedy = "keep the folder, and rebuild the store (paxos repair rebuild); " + WithoutMajority + " (docs/reference/recovery.md)"
-
 // states has the mark of each State. A mark names its store, so it has no effect on a later one.
 var states = [Unreadable]struct {
 	path   string // in the folder; if it ends with a dash, the store's id follows
@@ -60,7 +54,7 @@ var states = [Unreadable]struct {
 		"put the original folder back, or remove that member, add it again, and start with an empty folder and --join (Options.Join); " +
 		"if the cluster file was wrong at a first start, correct it and empty the folder; if the other cluster is obsolete, stop its nodes and delete %s"},
 	Mismatched: {Rebuilds + "/mismatched-", acceptor.ErrStoreMismatch, ": the other members have stopped this store, as %s records: put the original folder back, or " + Remedy},
-	Failed:     {Rebuilds + "/damaged-", ErrCorrupt, ": it has failed while it ran, as %s records: check the disk; --auto-rebuild replaces the store"},
+	Failed:     {Rebuilds + "/damaged-", ErrCorrupt, ": it has failed while it ran, as %s records: check the disk; --auto-rebuild (Options.AutoRebuild) replaces the store"},
 }
 
 // Verdict is the result of Judge.

@@ -65,7 +65,7 @@ func (t *Tracker) condemn(outcome meeting.Outcome, address string, own, other *m
 		return errors.Join(datadir.Displaced.Err(t.dir, store), datadir.Displaced.Set(t.dir, store))
 	case meeting.Wiped:
 		return fmt.Errorf("%w: the cluster exists already, and %s knows this member by another store than the one in %s: "+
-			"start it on its own folder, without --init (Options.Init), or rebuild the store (docs/reference/recovery.md)", acceptor.ErrStoreMismatch, address, t.dir)
+			"start it on its own folder, without %s, or %s", acceptor.ErrStoreMismatch, address, t.dir, datadir.Init, datadir.Rebuild)
 	case meeting.Beside:
 		// Otherwise it would found its cluster after a restart, if that peer is down by then.
 		return errors.Join(errBeside(t.dir, address), datadir.Displaced.Set(t.dir, own.Stores[own.Member]))

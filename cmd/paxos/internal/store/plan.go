@@ -260,7 +260,7 @@ func (a *joinFlags) address(ctx context.Context, f *cli.ListFlags, port uint16, 
 		return err
 	})
 	if err != nil {
-		return "", m, fmt.Errorf("list the cluster members: %w; check the cluster with paxos status", err)
+		return "", m, fmt.Errorf("list the cluster members: %w; check the cluster with paxos status; to replace a node of a Go program: %s", err, datadir.Rejoin)
 	}
 	if a.node != "" {
 		address, err = cli.MemberAddress(a.node, port)
