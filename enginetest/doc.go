@@ -19,7 +19,8 @@
 //   - snapshots that lack a part of the state, and a Restore that keeps a part of the old state;
 //   - an Apply that modifies, retains or returns the bytes of its command;
 //   - a ReplicaChecksum that differs between equal states;
-//   - a position that is not the last index plus 1, for example because it counts commands.
+//   - a position that is not the last index plus 1, for example because it counts commands;
+//   - a command that waits 10 s for the Release of a Snapshotter's view, as in bbolt without InitialMmapSize.
 //
 // It cannot see
 //

@@ -41,7 +41,7 @@ func (s *subject) applyBatch(entries []engine.Entry) {
 		given[i] = bytes.Clone(e.Command[payloadHead:])
 		batch[i] = entryAt(e.Index, given[i])
 	}
-	s.Machine.(engine.Batcher).ApplyBatch(batch)
+	s.besideView(func() { s.Machine.(engine.Batcher).ApplyBatch(batch) })
 	for i, e := range entries {
 		s.takeBack(e.Index, e.Command[payloadHead:], given[i])
 	}

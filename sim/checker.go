@@ -63,6 +63,7 @@ const (
 	checkRetention  = "retention"       // only values are trimmed that a user or the policy gives up
 	checkVersions   = "versions"        // a hold keeps the way back, and no process applies what it does not know
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
+	checkBlocked    = "blocked"         // its commands do not wait for its views
 )
 
 func newChecker(w *world) *checker {

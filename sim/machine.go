@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"sync"
+	"time"
 
 	"paxos/engine"
 )
@@ -137,9 +139,34 @@ func (s *subject) checkPosition(index uint64, command []byte) {
 // result applies a command, whose bytes are overwritten after the call, and returns the result as text.
 func (s *subject) result(index uint64, command []byte) string {
 	given := bytes.Clone(command)
-	result := applyTo(s.Machine, index, given)
+	var result any
+	s.besideView(func() { result = applyTo(s.Machine, index, given) })
 	s.takeBack(index, command, given)
 	return s.h.w.options.Machine.format(result)
+}
+
+// viewPatience is how long a command may take, in real time, while a view of its machine is held.
+const viewPatience = 10 * time.Second
+
+// besideView calls apply. A view is written in turns with the commands, so a command that waits for its
+// Release would wait for ever. The view is then released, which also lets the test close its database.
+func (s *subject) besideView(apply func()) {
+	f := s.h.follower
+	if s.spare || f == nil || f.snapshot == nil {
+		apply()
+		return
+	}
+	release := sync.OnceFunc(f.snapshot.Release)
+	timer := time.AfterFunc(viewPatience, release)
+	defer timer.Stop() // apply may panic
+	apply()
+	if timer.Stop() {
+		return
+	}
+	release() // waits for the timer's call
+	f.snapshot = nil
+	s.h.w.fail(checkBlocked, "%v: a command has waited %v for the Release of a view from PrepareSnapshot; "+
+		"with bbolt, set Options.InitialMmapSize above the size that the database will reach", s, viewPatience)
 }
 
 // takeBack overwrites the copy of a command that the machine was given.

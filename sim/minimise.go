@@ -20,7 +20,9 @@ type Minimised struct {
 func Minimise(ctx context.Context, o Options, failed *Result, maxRuns int, report func(what string)) Minimised {
 	m := newMinimiser(o, failed, maxRuns, report, Run)
 	m.ctx = ctx
-	m.all()
+	if m.check != checkBlocked { // each attempt would take viewPatience
+		m.all()
+	}
 	return m.best
 }
 
