@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/engine/internal/apply"
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
@@ -19,6 +20,9 @@ const (
 	clockEvery = 100 * time.Millisecond
 	// firstRecheck and longestRecheck limit the pauses between checks whether all members support notes.
 	firstRecheck, longestRecheck = 500 * time.Millisecond, 10 * time.Second
+	// farAhead is the lead of the commands' time over this node's clock that is logged, once in aheadRemind.
+	farAhead    = time.Minute
+	aheadRemind = 10 * time.Minute
 )
 
 // clock is the state of a node's time notes.
@@ -76,4 +80,23 @@ func (e *Engine) noteTime() {
 		e.node.TryPart(notes.Time(now))
 		e.clock.notedAt = now
 	}
+}
+
+// watchTime makes a machine log if its time stands still, because a clock was far ahead.
+func (e *Engine) watchTime(m apply.Machine) apply.Machine {
+	batch := m.Batch
+	if batch == nil {
+		return m
+	}
+	var remindAt time.Time
+	m.Batch = func(entries []apply.Entry) {
+		now := time.Now()
+		if at := entries[len(entries)-1].Time; at.Sub(now) > farAhead && now.After(remindAt) {
+			remindAt = now.Add(aheadRemind)
+			e.log.Warn("the time of commands is ahead of this node's clock", "command_time", at,
+				"remedy", "correct the clocks of all nodes; if one was ahead, Entry.Time stands still until they reach command_time")
+		}
+		batch(entries)
+	}
+	return m
 }

@@ -251,7 +251,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 func (e *Engine) newReader() *apply.Reader {
 	r := apply.New(apply.Options{
 		Dir:           e.options.Dir,
-		Machine:       resolve(e.options.Machine),
+		Machine:       e.watchTime(resolve(e.options.Machine)),
 		Log:           e.log,
 		ID:            e.identity.ID,
 		SnapshotBytes: e.options.SnapshotBytes,

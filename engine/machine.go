@@ -52,7 +52,7 @@ type Snapshotter interface {
 	// change: for example a clone of a map whose values are never modified, an immutable tree,
 	// or a read transaction of a database. It is called like Apply and should be quick,
 	// because commands and Queries wait for it. An error is treated like one of
-	// Machine.Snapshot.
+	// Machine.Snapshot. Commands should not wait for the view: with bbolt, set its InitialMmapSize.
 	PrepareSnapshot() (Snapshot, error)
 }
 
@@ -128,8 +128,9 @@ type Entry struct {
 	// a node's clock showed when it proposed this command or an earlier one, or up to 0.1 s less. So a
 	// clock that is ahead stops it until the others have caught up. Its location is UTC.
 	//
-	// It is the zero Time until all members have reported a release that has it. In a new
-	// cluster, Propose and BeginContext wait for the first attempt to find that out, but Begin does not.
+	// It is the zero Time until all members have reported a release that has it, so check IsZero before
+	// you compute a deadline. In a new cluster or a new store, Propose and BeginContext wait for the first
+	// attempt to find that out. Begin does not wait, so its command may get the time of an old one.
 	Time time.Time
 	// Command is as in Machine.Apply.
 	Command []byte
