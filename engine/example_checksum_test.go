@@ -3,9 +3,11 @@ package engine_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"io"
+	"unicode/utf8"
 
 	"paxos/engine"
 )
@@ -19,6 +21,9 @@ type wordCount struct {
 var _ engine.Checksummer = (*wordCount)(nil)
 
 func (w *wordCount) Apply(word []byte) any {
+	if !utf8.Valid(word) { // a snapshot in JSON would change it
+		return errors.New("the word is not UTF-8")
+	}
 	n := w.counts[string(word)]
 	w.sum += entrySum(string(word), n+1) - entrySum(string(word), n)
 	w.counts[string(word)] = n + 1

@@ -3,12 +3,14 @@ package engine_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log"
 	"maps"
 	"os"
 	"time"
+	"unicode/utf8"
 
 	"paxos/engine"
 )
@@ -17,6 +19,9 @@ import (
 type inventory struct{ stock map[string]int }
 
 func (v *inventory) Apply(article []byte) any {
+	if !utf8.Valid(article) { // a snapshot in JSON would change it
+		return errors.New("the article is not UTF-8")
+	}
 	v.stock[string(article)]++
 	return v.stock[string(article)]
 }

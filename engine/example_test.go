@@ -3,6 +3,7 @@ package engine_test
 import (
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -19,6 +20,9 @@ import (
 type counter struct{ sum int64 }
 
 func (c *counter) Apply(command []byte) any {
+	if len(command) != 8 {
+		return errors.New("want a number of 8 bytes")
+	}
 	c.sum += int64(binary.LittleEndian.Uint64(command))
 	return c.sum
 }

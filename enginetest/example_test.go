@@ -10,13 +10,15 @@ import (
 	"paxos/enginetest"
 )
 
-// total adds up commands of one byte.
+// total adds up the bytes of its commands.
 type total struct{ sum int64 }
 
 func newTotal() engine.Machine { return new(total) }
 
 func (m *total) Apply(command []byte) any {
-	m.sum += int64(command[0])
+	for _, b := range command {
+		m.sum += int64(b)
+	}
 	return m.sum
 }
 

@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
+	"encoding/gob"
 	"fmt"
 	"io"
 	"log"
@@ -22,8 +22,9 @@ func (t *texts) Apply(command []byte) any {
 	return len(*t)
 }
 
-func (t *texts) Snapshot(w io.Writer) error { return json.NewEncoder(w).Encode(*t) }
-func (t *texts) Restore(r io.Reader) error  { return json.NewDecoder(r).Decode(t) }
+// Snapshot uses gob, because JSON would change a text that is not UTF-8.
+func (t *texts) Snapshot(w io.Writer) error { return gob.NewEncoder(w).Encode(*t) }
+func (t *texts) Restore(r io.Reader) error  { return gob.NewDecoder(r).Decode(t) }
 
 func main() {
 	if err := run(strings.Join(os.Args[1:], " ")); err != nil {

@@ -13,16 +13,20 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unicode/utf8"
 
 	"paxos/engine"
 )
 
-// store is the state machine of a shard. A command is a key, whose value is how often it was written.
-type store map[string]int
+// store is the state machine of a shard. It is a set, and a command is a key to add.
+type store map[string]bool
 
 func (s store) Apply(command []byte) any {
-	s[string(command)]++
-	return s[string(command)]
+	if !utf8.Valid(command) { // a snapshot in JSON would change it
+		return errors.New("the key is not UTF-8")
+	}
+	s[string(command)] = true
+	return nil
 }
 
 func (s store) Snapshot(w io.Writer) error { return json.NewEncoder(w).Encode(s) }
@@ -71,15 +75,18 @@ func (s *shard) start(ctx context.Context, on server, o engine.Options) error {
 	return nil
 }
 
-// write writes a key through any node. After an error, the write is repeated, even
-// if it may have been done: that only raises the count.
+// write writes a key through any node. After an error, the write is repeated, even if it may have been done.
+// That is safe only because adding a key twice changes nothing; see engine.ErrUnknown.
 func (s *shard) write(ctx context.Context, key string) error {
 	for try := 0; ; try++ {
 		nodes := s.members()
 		attempt, cancel := context.WithTimeout(ctx, 2*time.Second)
-		_, err := nodes[try%len(nodes)].Propose(attempt, []byte(key))
+		result, err := nodes[try%len(nodes)].Propose(attempt, []byte(key))
 		cancel()
-		if err == nil || ctx.Err() != nil {
+		if refusal, refused := result.(error); refused {
+			return refusal
+		}
+		if err == nil || ctx.Err() != nil || errors.Is(err, engine.ErrTooLong) {
 			return err
 		}
 	}

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"bytes"
+	"errors"
+	"maps"
 	"strings"
 	"testing"
 
@@ -18,5 +21,21 @@ func TestNoKeyIsLostWhileShardsMove(t *testing.T) {
 	}
 	if got := strings.Count(out.String(), " moved "); got != 4 {
 		t.Errorf("%d shards moved, want 4:\n%s", got, &out)
+	}
+}
+
+func TestNeitherARepeatedWriteNorASnapshotChangesTheKeys(t *testing.T) {
+	once, twice, restored := store{}, store{}, store{}
+	for _, key := range []string{"", "sky", "caf\xe9"} {
+		once.Apply([]byte(key))
+		twice.Apply([]byte(key))
+		twice.Apply([]byte(key))
+	}
+	var image bytes.Buffer
+	if err := errors.Join(once.Snapshot(&image), restored.Restore(&image)); err != nil {
+		t.Fatal(err)
+	}
+	if !maps.Equal(twice, once) || !maps.Equal(restored, once) {
+		t.Errorf("written once: %v; twice: %v; restored: %v", once, twice, restored)
 	}
 }
