@@ -40,13 +40,14 @@ var (
 	forProgram  = Reader{[]string{Init, "Options.Init", Rebuild, "replace the node (" + Rejoin + ")"}}
 	forAcceptor = Reader{[]string{
 		Init, "--init",
-		Rebuild, "replace the acceptor ('paxos acceptors add' a new id, start that with --join and an empty folder, then 'paxos acceptors remove' the old id)",
+		Rebuild, "replace the acceptor ('paxos acceptors add' a new id, start that with --join and an empty folder, and once it votes, 'paxos acceptors remove' the old id)",
 		WithoutMajority, withoutAcceptors,
 	}}
 	forOtherRole = Reader{[]string{
 		Init, "--init",
 		"if the cluster is new", "if this process is new",
-		Rebuild, "rebuild the store (paxos repair rebuild, --from the folder of a stopped acceptor; if the identity is lost, with --id, and --from that of a stopped process of this role)",
+		Rebuild, "rebuild the store (paxos repair rebuild DIR --from FOLDER, with the folder of a stopped acceptor; " +
+			"if the identity is lost, add --id, and name the folder of a stopped process of this role)",
 		WithoutMajority, withoutAcceptors,
 	}}
 
