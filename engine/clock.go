@@ -76,7 +76,8 @@ func (e *Engine) noteTime() {
 	// Other callers wait for the lock, so their commands follow the note, too.
 	e.clock.mu.Lock()
 	defer e.clock.mu.Unlock()
-	if now := time.Now(); now.Sub(e.clock.notedAt) >= clockEvery && e.hasNotes() {
+	// Begin does not wait until a new store has caught up, so the answer to the join counts, too.
+	if now := time.Now(); now.Sub(e.clock.notedAt) >= clockEvery && (e.identity.Notes || e.hasNotes()) {
 		e.node.TryPart(notes.Time(now))
 		e.clock.notedAt = now
 	}

@@ -35,14 +35,10 @@ func TestATimeFarAheadOfTheClockIsLogged(t *testing.T) {
 	})
 }
 
-// Begin cannot wait until a new node knows that the cluster has a time, so the manual advises these calls.
 func TestTheFirstCommandAfterAJoinHasTheTime(t *testing.T) {
 	for name, begin := range map[string]func(*testNode) (Pending, error){
 		"BeginContext": func(n *testNode) (Pending, error) { return n.BeginContext(patient(n.t), nil) },
-		"Read, then Begin": func(n *testNode) (Pending, error) {
-			err := n.Read(patient(n.t))
-			return n.Begin(nil), err
-		},
+		"Begin":        func(n *testNode) (Pending, error) { return n.Begin(nil), nil },
 	} {
 		t.Run(name, simulated(func(t *testing.T) {
 			first, late := founderAndJoiner(t)
@@ -60,4 +56,20 @@ func TestTheFirstCommandAfterAJoinHasTheTime(t *testing.T) {
 			}
 		}))
 	}
+}
+
+// Package notes, invariant 5.
+func TestAJoinBringsNoTimeIntoAClusterThatIsHeld(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		first, late := founderAndJoiner(t)
+		first.options.HoldVersion = 1
+		startStamped(t, first, nil)
+		must(t, first.AddMember(patient(t), late.options.Self))
+		startStamped(t, late, nil)
+		at, err := late.Begin(nil).Wait(patient(t))
+		must(t, err)
+		if !at.(time.Time).IsZero() {
+			t.Errorf("the command has the time %v", at)
+		}
+	})
 }

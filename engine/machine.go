@@ -129,8 +129,8 @@ type Entry struct {
 	// clock that is ahead stops it until the others have caught up. Its location is UTC.
 	//
 	// It is the zero Time until all members have reported a release that has it, so check IsZero before
-	// you compute a deadline. In a new cluster or a new store, Propose and BeginContext wait for the first
-	// attempt to find that out. Begin does not wait, so its command may get the time of an old one.
+	// you compute a deadline. Propose and BeginContext wait for the first attempt to find that out. Begin
+	// does not: if the store lacks the answer, and no join has brought it, the command gets the previous one's time.
 	Time time.Time
 	// Command is as in Machine.Apply.
 	Command []byte

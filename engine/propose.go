@@ -63,8 +63,7 @@ type Pending struct {
 //
 // Begin does not wait: if too many commands are pending, Wait returns ErrBusy, and later commands
 // may be applied nevertheless. BeginContext avoids that. Commands of more than MaxCommand bytes need
-// BeginContext or Propose, whatever Options.CommandBytes is. Until a node that has joined has caught
-// up, the command may get an old Entry.Time; call Read first, or use BeginContext.
+// BeginContext or Propose, whatever Options.CommandBytes is.
 func (e *Engine) Begin(command []byte) Pending {
 	if !e.hasJoined() {
 		return Pending{err: outcome(errNotJoined)}

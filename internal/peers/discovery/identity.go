@@ -24,6 +24,7 @@ type Identity struct {
 	First   []node.Member // the cluster's initial nodes
 	Moved   bool          // the store records a move to Self; see moved.go
 	IsNew   bool          // there is no store yet
+	Notes   bool          // the list that this start has joined may have notes, although the new store does not show that yet
 
 	running chan struct{} // closed when server is set
 	server  *node.Server
@@ -82,6 +83,7 @@ func (p *Identity) join(ctx context.Context, o Options) error {
 	}
 	p.Cluster, p.First = m.Cluster, m.First
 	p.joined = m.Origin.Founding
+	p.Notes = m.Notes
 	p.ID = 0
 	for _, x := range m.Members {
 		switch {

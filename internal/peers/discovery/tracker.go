@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/core/control"
 	"paxos/internal/core/meeting"
 	"paxos/node"
 	"paxos/protocol"
@@ -247,6 +248,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Version: st.ClusterVersion,
 		Bytes:   st.Store.DatabaseBytes + log.DiskBytes*int64(log.Segments)/int64(max(log.Segments+log.Spares, 1)), // without spare files
 		Unfit:   t.unfit.Load(),
+		Notes:   control.NotesEnabled(st.Front),
 	})
 }
 
