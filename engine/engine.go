@@ -437,14 +437,6 @@ func (e *Engine) end(reason error) {
 	e.options.host.remove(e)
 }
 
-// logFailure logs the first error that ends the engine, because the program may not watch Done.
-func (e *Engine) logFailure(err error) {
-	if err != nil {
-		e.failed.Store(true)
-		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", e.options.reword(err)) })
-	}
-}
-
 // Stop shuts the node down cleanly: the machine finishes its current command, a leader
 // transfers its leadership, and buffered data is made durable. It returns the error
 // that ended the engine, or nil if Stop did. Commands in flight fail with ErrUnknown.

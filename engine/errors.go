@@ -83,6 +83,14 @@ var (
 	ErrDiskFull = storage.ErrDiskFull
 )
 
+// logFailure logs the first error that ends the engine, because the program may not watch Done.
+func (e *Engine) logFailure(err error) {
+	if err != nil {
+		e.failed.Store(true)
+		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", e.options.reword(err)) })
+	}
+}
+
 // reword fits the remedy in an error of the store to this node.
 func (o *Options) reword(err error) error {
 	return datadir.ReaderOf(protocol.RoleServer, o.Machine != nil).Err(err)
