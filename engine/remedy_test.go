@@ -123,3 +123,20 @@ func TestAnAutomaticRebuildAdvisesNoManualOne(t *testing.T) {
 		}))
 	}
 }
+
+func TestARefusedRebuildAdvisesInitOnlyWithoutPeers(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startRebuilding(t, newNodes(t, 3), 1)
+		removed, alone := nodes[2], newNodes(t, 1)[0]
+		removed.stop()
+		must(t, nodes[0].RemoveMember(patient(t), 3))
+		for n, want := range map[*testNode]bool{removed: false, alone: true} {
+			harms["lost"](n)
+			n.options.Init = false
+			n.options.AutoRebuild = true
+			if err := n.tryStart(); !errors.Is(err, ErrNoStore) || strings.Contains(err.Error(), "Options.Init") != want {
+				t.Errorf("with %d peers: %v", len(n.options.Peers), err)
+			}
+		}
+	})
+}
