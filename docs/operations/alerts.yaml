@@ -210,6 +210,10 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} refuses a file, and keeps its old tokens or certificates"}
+      - alert: PaxosBatchesRefused
+        expr: increase(paxos_http_refused_batches_total[1h]) > 0
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} has refused a batch of values, so a log shipper has lost lines or is stuck"}
       - alert: PaxosLogLinesDropped
         expr: increase(paxos_logger_dropped_lines_total[1h]) > 0
         labels: {severity: ticket}

@@ -687,6 +687,19 @@ tests:
           - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
             exp_annotations: {summary: "n1 has dropped log lines"}
 
+  - name: n1 refuses its first batch, and n2 has refused some long ago
+    interval: 1m
+    input_series:
+      - {series: 'paxos_http_refused_batches_total{job="paxos-a", instance="n1"}', values: '0x10 1x80'}
+      - {series: 'paxos_http_refused_batches_total{job="paxos-a", instance="n2"}', values: '7x90'}
+    alert_rule_test:
+      - eval_time: 12m
+        alertname: PaxosBatchesRefused
+        exp_alerts:
+          - exp_labels: {job: paxos-a, instance: n1, severity: ticket}
+            exp_annotations: {summary: "n1 has refused a batch of values, so a log shipper has lost lines or is stuck"}
+      - {eval_time: 80m, alertname: PaxosBatchesRefused}
+
   - name: the certificate of n1 expires in 13 days, that of n2 in 15, and n3 has none
     interval: 1m
     input_series:
