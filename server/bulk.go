@@ -77,8 +77,7 @@ func (x *exchange) bulkDecoder() (d decoder, err error) {
 
 // reportRefusal logs and counts a batch that would be refused again: a shipper drops it, or repeats it for ever.
 func (x *exchange) reportRefusal(rt *route, err error) {
-	senderLeft := x.r.Context().Err() != nil
-	if x.code/100 != 4 || x.code == http.StatusTooManyRequests || senderLeft {
+	if x.code/100 != 4 || x.code == http.StatusTooManyRequests {
 		return
 	}
 	x.s.metrics.refusedBatches.Inc()

@@ -143,7 +143,7 @@ func TestRefusedBatchesAreCountedAndLoggedAtABoundedRate(t *testing.T) {
 			f.call("POST", "/v1/values", "a\n\xe9", asText)
 		}
 		time.Sleep(time.Second)
-		f.call("POST", "/v1/values", "a", "Content-Type: text/html")
+		f.call("POST", "/v1/values", "a", "Content-Type: text/html", "Authorization: Bearer any")
 		counts(51)
 		logger.Flush(f.server.log)
 		lines := regexp.MustCompile(`refused a batch of values.*`).FindAllString(log.String(), -1)

@@ -88,7 +88,7 @@ func (s *Server) handle(rt *route, w http.ResponseWriter, r *http.Request) {
 	if rt.audited() {
 		x.auditEnd(rt, err)
 	}
-	if rt.bulk {
+	if rt.bulk && r.Context().Err() == nil { // unless the sender has left; the context of x.r may have ended anyway
 		x.reportRefusal(rt, err)
 	}
 	s.metrics.observe(rt, x.code, time.Since(start))
