@@ -431,7 +431,7 @@ func (e *Engine) end(reason error) {
 	e.memberList.close()
 	e.options.endLog()
 	e.mu.Lock()
-	e.err = e.options.reword(err)
+	e.err = e.options.rewordEnd(err)
 	e.mu.Unlock()
 	close(e.ended)
 	e.options.host.remove(e)

@@ -87,13 +87,21 @@ var (
 func (e *Engine) logFailure(err error) {
 	if err != nil {
 		e.failed.Store(true)
-		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", e.options.reword(err)) })
+		e.logged.Do(func() { e.options.Log.Named(e.Name()).Error("stopping", "error", e.options.rewordEnd(err)) })
 	}
 }
 
 // reword fits the remedy in an error of the store to this node.
 func (o *Options) reword(err error) error {
 	return datadir.ReaderOf(protocol.RoleServer, o.Machine != nil).Err(err)
+}
+
+// rewordEnd is reword for the error that has ended a running engine.
+func (o *Options) rewordEnd(err error) error {
+	if o.AutoRebuild && needsRebuild(err) {
+		err = datadir.Restarting.Err(err)
+	}
+	return o.reword(err)
 }
 
 // outcome adds the outcome of a command to its error.

@@ -96,6 +96,21 @@ func TestAnEngineThatEndsNamesTheRemedyForAProgram(t *testing.T) {
 	})
 }
 
+func TestAnEngineThatCanRebuildItsStoreAdvisesAnotherStart(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.options.AutoRebuild = true
+		log := n.recordLog()
+		n.start()
+		n.node.Fail(datadir.Outdated.Err(n.options.Dir, 0))
+		for _, text := range []string{n.awaitEnd().Error(), log.String()} {
+			if !strings.Contains(text, "start it again") || strings.Contains(text, "RemoveMember") {
+				t.Errorf("the remedy does not fit: %s", text)
+			}
+		}
+	})
+}
+
 func TestAnAutomaticRebuildAdvisesNoManualOne(t *testing.T) {
 	for name, harm := range harms {
 		t.Run(name, simulated(func(t *testing.T) {

@@ -51,6 +51,8 @@ var (
 		WithoutMajority, withoutAcceptors,
 	}}
 
+	// Restarting is for a node that has ended, and replaces its store at the next start.
+	Restarting = Reader{[]string{Remedy, "start it again, and it rebuilds the store"}}
 	// Automatic leaves the remedies out, for a node that replaces its store by itself.
 	Automatic = Reader{[]string{
 		": " + Remedy, "",

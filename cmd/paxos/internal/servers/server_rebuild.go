@@ -7,7 +7,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/engine"
-	"paxos/internal/folder/datadir"
 )
 
 // restartPause is the time between the failure of a store and the next start.
@@ -33,7 +32,7 @@ func (s *listServer) serveAndRebuild(ctx context.Context) error {
 		if !errors.Is(err, engine.ErrDamaged) && !errors.Is(err, engine.ErrNotVoting) {
 			return err
 		}
-		life.log.Error("the store has failed; starting again to rebuild it", "error", datadir.Automatic.Err(err))
+		life.log.Error("the store has failed; starting again to rebuild it", "error", err)
 		s.metrics.Close()
 		select {
 		case <-time.After(restartPause):
