@@ -41,7 +41,7 @@ func TestALogComesBackAsItWasImported(t *testing.T) {
 
 func TestAsTextOtherValuesStayJSON(t *testing.T) {
 	t.Parallel()
-	values := []string{`{"value":"a"}`, `"two\nlines"`, `"end\r\n"`, `["b"]`, `0`, `null`}
+	values := []string{`{"value":"a"}`, `"two\nlines"`, `"end\r\n"`, `"end\r"`, `["b"]`, `0`, `null`}
 	s := serve(t, servers.Options{Count: 1})
 	s.post(1, "/v1/list", `{"values":[`+strings.Join(values, ",")+`]}`)
 	for _, command := range []string{"list", "export"} {

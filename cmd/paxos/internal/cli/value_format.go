@@ -22,8 +22,8 @@ func (f *ValueFormat) Register(cmd *cobra.Command, indexFlag string) {
 
 With --format text, a string is printed without quotes and escapes, so the lines of
 'paxos import --format text' come back as they were, each ending in LF. Other values, and
-strings that contain an LF, stay JSON. So the text does not show whether 7 was a string;
-use JSON to copy a list.`
+strings that contain an LF or end in a CR, stay JSON. So the text does not show whether 7 was
+a string; use JSON to copy a list.`
 	format := cmd.Flags().String("format", "json", "`FORMAT` of the values: json, or text for strings without quotes")
 	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
 		f.Text = *format == "text"
@@ -44,8 +44,8 @@ func (f *ValueFormat) Line(payload []byte) []byte {
 	}
 	v, err := value.FromPayload(payload)
 	text, isString := v.Text()
-	// A CR is no line break: import keeps one within a line, as from a progress bar.
-	if err != nil || !isString || strings.Contains(text, "\n") {
+	// Import keeps a CR within a line, as from a progress bar. One at the end would pass for a part of CR LF.
+	if err != nil || !isString || strings.Contains(text, "\n") || strings.HasSuffix(text, "\r") {
 		return payload
 	}
 	return []byte(text)
