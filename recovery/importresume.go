@@ -14,7 +14,7 @@ const importTheRest = "find the first line N that the list lacks, or has only in
 	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags and an explicit --format (docs/servers/audit-log.md)"
 
 // sameInput is the remedy for an input that does not match the journal.
-const sameInput = "use the original file from its first line, including any rotated part, or another --journal for other values. " +
+const sameInput = "use the original file from its first line, including any rotated part, with the same --format, or another --journal for other values. " +
 	"If the original is gone, " + importTheRest
 
 var errTooShort = errors.New("the file is too short; " + sameInput)
