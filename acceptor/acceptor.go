@@ -196,15 +196,14 @@ func (a *Acceptor) Regain(all Restored, out *protocol.Output) {
 func (a *Acceptor) SetLow(low bool) { a.diskLow = low }
 
 // Promised returns the highest promised ballot, or the zero Ballot if
-// there is none. Votes count as promises. A checkpoint must contain
-// this ballot, because the vote that promised it may be trimmed.
+// there is none. Votes count as promises, even trimmed ones.
 func (a *Acceptor) Promised() protocol.Ballot { return a.promised }
 
 // TrimPoint returns the instance up to which votes are deleted, or 0 if none are.
 func (a *Acceptor) TrimPoint() protocol.Instance { return a.votes.trim }
 
 // VotesAbove returns the votes for the instances above i in ascending
-// order, for a checkpoint. The values are shared and must not be modified.
+// order. The values are shared and must not be modified.
 func (a *Acceptor) VotesAbove(i protocol.Instance) []protocol.Vote {
 	var votes []protocol.Vote
 	for v := range a.votes.from(i + 1) {

@@ -13,7 +13,7 @@ type Batch struct {
 	log     wal.Batch
 	scratch []byte
 	votes   []votedIn
-	ballot  protocol.Ballot   // the highest ballot that the records promise
+	highest highest           // the promise and the round of the records
 	learned protocol.Instance // the highest instance that the records show as decided
 }
 
@@ -38,7 +38,9 @@ func (b *Batch) Add(rec protocol.Record) {
 		b.addLearned(rec, rec.Mark.Last)
 		return
 	case *protocol.Promised:
-		b.promise(rec.Ballot)
+		b.highest.raise(highest{promise: rec.Ballot})
+	case *protocol.Round:
+		b.highest.raise(highest{round: rec.Round})
 	}
 	b.scratch = rec.AppendTo(b.scratch[:0])
 	b.log.Add(uint8(rec.Type()), b.scratch)
@@ -53,16 +55,10 @@ func (b *Batch) addLearned(rec protocol.Record, last protocol.Instance) {
 }
 
 func (b *Batch) addVote(v *protocol.Voted) {
-	b.promise(v.Vote.Ballot)
+	b.highest.raise(highest{promise: v.Vote.Ballot})
 	b.scratch = v.AppendHead(b.scratch[:0])
 	b.log.AddShared(uint8(v.Type()), b.scratch, v.Vote.Value)
 	b.votes = append(b.votes, votedIn{&v.Vote, b.log.Payload() + len(b.scratch), b.log.PartSum()})
-}
-
-func (b *Batch) promise(ballot protocol.Ballot) {
-	if b.ballot.Less(ballot) {
-		b.ballot = ballot
-	}
 }
 
 // Len returns the number of records.
@@ -75,6 +71,7 @@ func (b *Batch) Bytes() int { return b.log.Bytes() }
 func (b *Batch) Reset() {
 	b.log.Reset()
 	clear(b.votes) // release the values
-	b.votes, b.ballot = b.votes[:0], protocol.Ballot{}
+	b.votes = b.votes[:0]
+	b.highest = highest{}
 	b.learned = 0
 }

@@ -66,10 +66,7 @@ func (s *Store) coverPromise(b protocol.Ballot) error {
 	if s.last.Promised.Less(b) { // a checkpoint may have been faster
 		next := s.last
 		next.Promised = b
-		if err := s.writeState(fmt.Sprintf("record the promise of ballot %s", b), next); err != nil {
-			return err
-		}
-		s.promisedAhead = b
+		return s.writeState(fmt.Sprintf("record the promise of ballot %s", b), next)
 	}
 	return nil
 }

@@ -12,15 +12,22 @@ import (
 )
 
 // Checkpoint is a state of the process that replaces the front of the log.
+//
+// Invariant: a checkpoint erases no committed promise or round, and no committed vote above
+// Applied (rules 2, 3 and 7). The store keeps these itself, so the caller may leave them out.
 type Checkpoint struct {
 	// Covers is the result of Store.Covered when the state was frozen. The state reflects all
 	// records before it, and possibly later ones.
-	Covers   Position
+	Covers Position
+	// Promised and Round are raised to the highest that the store has.
 	Promised protocol.Ballot
 	Round    uint64
-	Pins     []protocol.StoreBinding
-	// Votes holds the votes above Applied. They remain in the log.
-	Votes   []protocol.Vote
+	// Pins replaces the bindings before Covers, and must have all that still count (rule 10). One that is
+	// left out is erased on purpose: that is how a store forgets an acceptor that has left the cluster.
+	Pins []protocol.StoreBinding
+	// Votes only raises Promised. The votes above Applied remain in the log, whether or not they are listed.
+	Votes []protocol.Vote
+	// Applied is the instance up to which Head has the list. The votes up to it are erased.
 	Applied protocol.Instance
 	// Decided holds the decisions applied since the last checkpoint, for Store.Decisions.
 	Decided []protocol.Decision
@@ -61,7 +68,7 @@ type Chunk struct {
 // Checkpoint makes c durable in one transaction of the database; large numbers of chunks are
 // written in earlier ones. It then drops the log that c covers and prepares the next
 // segment. Commit may run concurrently. An error is permanent (rule 9). Checkpoint panics if
-// c is behind the last checkpoint.
+// c.Covers, c.Applied or c.ChunkCount is behind the last checkpoint, or if c.Pins contradicts it.
 func (s *Store) Checkpoint(c Checkpoint) error {
 	if err := s.checkpoint(c); err != nil || c.Image == nil {
 		return err
@@ -149,15 +156,16 @@ func (s *Store) nextState(c *Checkpoint) state {
 	next := c.state()
 	s.addHeadEntries(&next, c)
 	// The votes above Applied are only in the log, so a replay must begin before the oldest of them (rule 7).
-	next.Covers = s.votes.replayStart(c.Covers, c.Votes, c.Applied)
+	next.Covers = s.votes.replayStart(c.Covers, c.Applied)
 	needsUnread := s.unread && !c.Recovered
 	if needsUnread { // the unread blocks may have the only copies of votes
 		s.keepUnread(&next)
 	}
 	next.recovering = s.last.recovering && !c.Recovered
-	if next.Promised.Less(s.promisedAhead) { // Commit has raised the database's promise since c was frozen (rule 2)
-		next.Promised = s.promisedAhead
-	}
+	// Rules 2 and 3. The last state counts too, because it may have come from records that never reached the log.
+	committed := s.votes.highestCommitted()
+	next.Promised = highestBallot(next.Promised, s.last.Promised, committed.promise)
+	next.Round = max(next.Round, s.last.Round, committed.round)
 	next.mustFollow(&s.last)
 	return next
 }
@@ -214,9 +222,7 @@ func (c *Checkpoint) state() state {
 	st.bindings = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.StoreBinding) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
 	st.setHead(c.Head)
 	for _, v := range c.Votes {
-		if st.Promised.Less(v.Ballot) { // a vote is a promise too (rule 2)
-			st.Promised = v.Ballot
-		}
+		st.Promised = highestBallot(st.Promised, v.Ballot) // a vote is a promise too (rule 2)
 	}
 	return st
 }

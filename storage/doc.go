@@ -18,8 +18,8 @@
 // # Safety rules
 //
 //   - Rule 1: Commit returns nil only when the batch is durable.
-//   - Rule 2: a vote promises its ballot. A checkpoint that would lower a promise, a round
-//     or the applied instance panics.
+//   - Rule 2: a vote promises its ballot. A checkpoint keeps the highest promise and round, and
+//     the votes above its instance, even if the caller leaves them out.
 //   - Rule 7: a checkpoint is one transaction. The log before it is dropped only
 //     after the transaction is durable.
 //   - Rule 9: the first error of a write, a sync or the database is permanent. Every later call

@@ -218,6 +218,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 	s.votes.at = make(map[protocol.Instance]votePosition)
 	s.votes.end = s.log.End()
+	s.votes.highest = highest{promise: r.Promised, round: r.Round}
 	var b Batch
 	for _, v := range restored {
 		if at, found := r.valuePositions[v.Instance]; found {

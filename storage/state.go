@@ -126,13 +126,9 @@ func (s *state) sameVotes(st *state) bool {
 	return s.Votes == st.Votes && (st.Votes == 0 || s.VotesSum == st.VotesSum)
 }
 
-// mustFollow panics if s is behind the previous checkpoint in any field.
+// mustFollow panics if s is behind the previous checkpoint, or contradicts it.
 func (s *state) mustFollow(before *state) {
 	switch {
-	case s.Promised.Less(before.Promised):
-		panic(fmt.Sprintf("storage: rule 2: a checkpoint lowers the promise from %s to %s", before.Promised, s.Promised))
-	case s.Round < before.Round:
-		panic(fmt.Sprintf("storage: rule 3: a checkpoint lowers the round from %d to %d", before.Round, s.Round))
 	case s.Applied < before.Applied:
 		panic(fmt.Sprintf("storage: rule 7: a checkpoint lowers the applied instance from %s to %s", before.Applied, s.Applied))
 	case s.ChunkCount < before.ChunkCount:

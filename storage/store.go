@@ -53,9 +53,8 @@ type Store struct {
 	logLimit atomic.Int64  // set by LimitLog; 0: none
 	diskLow  atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 
-	bound         promiseBound    // belongs to the goroutine that calls Commit
-	promisedRound atomic.Uint64   // the round of last.Promised, which Commit reads without databaseMu
-	promisedAhead protocol.Ballot // written by coverPromise; a checkpoint that was frozen earlier must keep it
+	bound         promiseBound  // belongs to the goroutine that calls Commit
+	promisedRound atomic.Uint64 // the round of last.Promised, which Commit reads without databaseMu
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
@@ -88,10 +87,10 @@ func (s *Store) Commit(b *Batch) error {
 		return err
 	}
 	// The bound becomes durable before the promise, so it also holds if damage takes the promise's record (rule 14).
-	if err := s.keepBound(b.ballot); err != nil {
-		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.ballot), err)
+	if err := s.keepBound(b.highest.promise); err != nil {
+		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
 	}
-	if err := s.coverPromise(b.ballot); err != nil { // for a downgrade
+	if err := s.coverPromise(b.highest.promise); err != nil { // for a downgrade
 		return err
 	}
 	end, err := s.log.Commit(&b.log)
@@ -103,7 +102,7 @@ func (s *Store) Commit(b *Batch) error {
 	}
 	// Only now may a checkpoint cover this batch, or refer to its values instead of copying them.
 	start := Position{Segment: end.Segment, Offset: end.Offset - int64(b.log.Bytes())}
-	s.votes.add(b.votes, start, end)
+	s.votes.add(b, start, end)
 	s.raiseLearned(b.learned)
 	return nil
 }

@@ -43,14 +43,52 @@ func TestAVoteIsAPromise(t *testing.T) {
 	}
 }
 
+func TestACheckpointKeepsWhatItsCallerLeavesOut(t *testing.T) {
+	for name, restart := range map[string]bool{"committed": false, "replayed": true} {
+		t.Run(name, func(t *testing.T) {
+			w := opened1(t)
+			must(t, w.commit(vote(5, 1), vote(5, 3)))
+			must(t, w.commit(&protocol.Promised{Ballot: ballot(7)}, &protocol.Round{Round: 9}))
+			must(t, w.commit(&protocol.Round{Round: 8}))
+			if restart {
+				reopened(t, w)
+			}
+			// The first two keep the log for the vote. The last two must have the promise and the round themselves.
+			for applied := protocol.Instance(1); applied <= 4; applied++ {
+				must(t, w.save(Checkpoint{Covers: w.store.Covered(), Applied: applied, Head: []byte("head")}))
+				if restart || applied != 3 {
+					must(t, w.matchReference(reopened(t, w)))
+				}
+			}
+		})
+	}
+}
+
+// A checkpoint does not wait for the records in flight, so its promise and round may never reach the log.
+func TestACheckpointKeepsThePromiseAndRoundOfTheOneBefore(t *testing.T) {
+	w := opened1(t)
+	must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(7), Round: 9}))
+	must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(6), Round: 8}))
+	if r := reopened(t, w); r.Promised != ballot(7) || r.Round != 9 {
+		t.Errorf("promised %s, round %d", r.Promised, r.Round)
+	}
+}
+
+func TestAnAppliedVoteIsNotReplayed(t *testing.T) {
+	w := opened1(t)
+	must(t, w.commit(vote(5, 1)))
+	must(t, w.save(Checkpoint{Covers: w.store.Covered(), Applied: 1}))
+	if r := reopened(t, w); r.Log.Records != 0 {
+		t.Errorf("%d records were replayed", r.Log.Records)
+	}
+}
+
 func TestACheckpointMayOnlyGoForward(t *testing.T) {
 	w := opened1(t)
 	must(t, w.commit(vote(7, 1), vote(7, 20), &protocol.Round{Round: 9}, binding(1)))
 	counted := func() Checkpoint { c := w.freeze(10); c.ChunkCount = 1; return c }
 	must(t, w.save(counted(), 0))
 	back := map[string]func(*Checkpoint){
-		"rule 2": func(c *Checkpoint) { c.Promised, c.Votes = ballot(6), nil },
-		"rule 3": func(c *Checkpoint) { c.Round = 8 },
 		"rule 7": func(c *Checkpoint) { c.Applied = 9 },
 		"chunks": func(c *Checkpoint) { c.ChunkCount-- },
 		"rule 10": func(c *Checkpoint) {

@@ -15,7 +15,37 @@ type votePositions struct {
 	at  map[protocol.Instance]votePosition
 	end Position // of the log; at holds all earlier votes, except forgotten ones
 
+	highest highest // of all records before end
+
 	trusted Position // the log before it may be damaged, so no new reference may point there
+}
+
+// highest is what remains of a sequence of promises, votes and rounds when its records are dropped.
+type highest struct {
+	promise protocol.Ballot // a vote is a promise too (rule 2)
+	round   uint64
+}
+
+// raise adds further records.
+func (h *highest) raise(by highest) {
+	h.promise = highestBallot(h.promise, by.promise)
+	h.round = max(h.round, by.round)
+}
+
+func highestBallot(ballots ...protocol.Ballot) (top protocol.Ballot) {
+	for _, b := range ballots {
+		if top.Less(b) {
+			top = b
+		}
+	}
+	return top
+}
+
+// highestCommitted returns the highest promise and round that were restored or committed.
+func (v *votePositions) highestCommitted() highest {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.highest
 }
 
 // distrust makes checkpoints copy the values that are in the log so far.
@@ -34,11 +64,12 @@ type votePosition struct {
 	from   Position // a replay from this position includes the vote
 }
 
-// add records the votes of a durable batch that starts at batch and ends at end.
-func (v *votePositions) add(votes []votedIn, batch, end Position) {
+// add records a durable batch that starts at batch and ends at end.
+func (v *votePositions) add(b *Batch, batch, end Position) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, in := range votes {
+	v.highest.raise(b.highest) // under the same lock as end, or a checkpoint could cover the batch without it
+	for _, in := range b.votes {
 		if p, found := v.at[in.vote.Instance]; found && in.vote.Ballot.Less(p.ballot) {
 			continue
 		}
@@ -81,11 +112,11 @@ func (v *votePositions) firstSegment(most uint64) uint64 {
 
 // replayStart returns the position, at or before from, where replay must start to find all votes above
 // an instance. A vote that is not recorded is not durable yet and will be written after from.
-func (v *votePositions) replayStart(from Position, votes []protocol.Vote, above protocol.Instance) Position {
+func (v *votePositions) replayStart(from Position, above protocol.Instance) Position {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, vote := range votes {
-		if p, found := v.at[vote.Instance]; found && vote.Instance > above && p.from.Less(from) {
+	for i, p := range v.at {
+		if i > above && p.from.Less(from) {
 			from = p.from
 		}
 	}

@@ -200,6 +200,9 @@ func (w *world) freeze(applied protocol.Instance) Checkpoint {
 		Covers: w.store.Covered(), Promised: now.Promised, Round: now.Round, Pins: now.Pins, Votes: now.Votes,
 		Applied: applied, Head: fmt.Appendf(nil, "head at %s", applied),
 	}
+	if applied%2 == 1 { // a caller may leave these to the store
+		c.Promised, c.Round, c.Votes = protocol.Ballot{}, 0, nil
+	}
 	if n := len(now.Votes); n > 0 { // the list ends with the value of the last vote
 		v := now.Votes[n-1]
 		c.HeadTail, c.HeadEntries = len(c.Head)/2, []protocol.Extract{{Instance: v.Instance, Offset: 2, Block: v.Value[2:]}}

@@ -150,9 +150,6 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.Image = in.applied, in.head, in.image
 	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
 	f.Checkpoint.Floor = in.floor
-	if m.Acceptor != nil {
-		f.Checkpoint.Votes = m.Acceptor.VotesAbove(in.applied)
-	}
 	in.writing = true
 	return f
 }

@@ -80,10 +80,6 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	f.Checkpoint.HeadEntries = head.Entries
 	f.Checkpoint.ChunkCount = m.chunkCount(f.length)
 	f.Checkpoint.Floor = max(m.List.Front().Floor, m.fetchedFloor)
-	if m.Acceptor != nil {
-		// The list does not replace these votes, so the store must keep them in its log.
-		f.Checkpoint.Votes = m.Acceptor.VotesAbove(f.Checkpoint.Applied)
-	}
 	f.Checkpoint.Decided = m.decided
 	m.decided = nil // the background goroutine owns the slice from here on
 	return f
@@ -97,7 +93,7 @@ func (m *Machine) chunkCount(length uint64) uint64 {
 	return length / protocol.ChunkEntries
 }
 
-// durableState returns the parts of a checkpoint other than the list and the votes.
+// durableState returns the parts of a checkpoint other than the list.
 // They must outlive the records that the checkpoint replaces (rules 2, 3 and 10).
 func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 	c := storage.Checkpoint{Covers: covers, Round: m.Round, Pins: m.Pins.List()}
@@ -138,7 +134,6 @@ func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
 	f := &Frozen{Checkpoint: m.durableState(covers)}
 	f.Checkpoint.Applied = m.witness.durable.applied
 	f.Checkpoint.Head = m.witness.durable.bytes
-	f.Checkpoint.Votes = m.Acceptor.VotesAbove(m.witness.durable.applied)
 	f.Checkpoint.Recovered = m.recoveredAt(m.witness.durable.applied)
 	return f
 }
