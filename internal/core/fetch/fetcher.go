@@ -62,6 +62,10 @@ const (
 	maxRetries            = 64 // Fetches per retry
 )
 
+// Pause is how long a caller waits after each transfer, whatever its result,
+// so that a peer that has nothing newer is not asked in a tight loop.
+const Pause = 50 * time.Millisecond
+
 // Fetcher fetches a checkpoint from a peer: first the newest head, then the chunks that the
 // caller needs. It is a pure state machine.
 //

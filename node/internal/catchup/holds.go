@@ -4,6 +4,7 @@ import (
 	"maps"
 	"sync"
 
+	"paxos/internal/core/fetch"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -49,7 +50,7 @@ func (s *Server) ReleaseIdle() {
 	s.holds.mu.Lock()
 	defer s.holds.mu.Unlock()
 	maps.DeleteFunc(s.holds.byPeer, func(_ protocol.Peer, h *hold) bool {
-		idle := s.cfg.Now().Sub(h.usedAt) >= headIdle
+		idle := s.cfg.Now().Sub(h.usedAt) >= fetch.HeadIdle
 		if idle {
 			h.Release()
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -45,7 +46,7 @@ func TestAbandonedChunksAreLimitedAndReleased(t *testing.T) {
 				_, _ = s.parts.get(&protocol.Fetch{Number: n, Length: 1}, func() ([]byte, error) { return data, nil })
 			}
 			held := len(s.parts)
-			time.AfterFunc(2*headIdle, s.Close)
+			time.AfterFunc(2*fetch.HeadIdle, s.Close)
 			if s.Run(); held != want || len(s.parts) != 0 {
 				t.Errorf("%d chunks of %d bytes were held, want %d; %d stay", held, size, want, len(s.parts))
 			}

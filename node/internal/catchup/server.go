@@ -40,7 +40,7 @@ type Config struct {
 type Server struct {
 	cfg      Config
 	requests chan Request
-	heads    headCache
+	heads    fetch.HeadCache
 	parts    partCache
 	holds    holds
 	answered atomic.Uint64 // requests for parts of checkpoints
@@ -77,7 +77,7 @@ func (s *Server) Run() {
 	var expired <-chan time.Time // a peer may have abandoned its transfer; otherwise this costs a few reads
 	for {
 		if len(s.parts) > 0 && expired == nil {
-			expired = time.After(headIdle)
+			expired = time.After(fetch.HeadIdle)
 		}
 		select {
 		case r, more := <-s.requests:
@@ -167,8 +167,14 @@ func (s *Server) blob(f *protocol.Fetch) (blob, error) {
 	case protocol.BlobImagePiece:
 		return s.parts.get(f, func() ([]byte, error) { return s.cfg.Store.ImagePiece(pieceOf(f.Number)) })
 	}
-	number, data, err := s.heads.get(s.newestHead, f.Number, s.cfg.Now())
+	number, data, err := s.heads.Get(s.newestHead, f.Number, s.cfg.Now())
 	return newBlob(f.Kind, number, data), err
+}
+
+// newestHead returns the newest head in the form that peers receive, with the trailer.
+func (s *Server) newestHead() (protocol.Instance, []byte, error) {
+	applied, head, named, err := s.cfg.Store.HeadAndImages()
+	return applied, AppendTrailer(head, named), err
 }
 
 // decisions sends decided values from the log, or Trimmed if a checkpoint is needed.

@@ -4,7 +4,9 @@ import (
 	"slices"
 	"testing"
 
+	"paxos/internal/core/fetch"
 	"paxos/list"
+	"paxos/protocol"
 	"paxos/storage"
 )
 
@@ -35,6 +37,31 @@ func TestATrailerComesBackAndNothingElseIsTakenForOne(t *testing.T) {
 	} {
 		if wrong.Check(3) == nil {
 			t.Errorf("%+v was accepted", wrong)
+		}
+	}
+}
+
+// imagesOf is a store whose head stays the same while the images that it names change.
+type imagesOf struct{ named storage.Images }
+
+func (s *imagesOf) Head() (protocol.Instance, []byte, error) {
+	return 7, AppendTrailer([]byte("a head"), s.named), nil
+}
+
+// Images change without a checkpoint. A peer that starts a transfer must not
+// be referred to a dropped image, even if heads are requested continuously.
+func TestAHeadInTheCacheNamesTheImagesThatThereAre(t *testing.T) {
+	var c fetch.HeadCache
+	s := new(imagesOf)
+	for generation := range uint32(5) {
+		s.named.Newest = storage.Image{Index: uint64(1000 * (generation + 1)), Generation: generation + 1, Pieces: 1, Bytes: 1}
+		number, data, err := c.Get(s.Head, 0, protocol.Time(generation))
+		if _, got, _ := SplitTrailer(data); err != nil || number != 7 || got.Image != s.named.Newest {
+			t.Fatalf("head %d names %+v, want %+v (%v)", number, got.Image, s.named.Newest, err)
+		}
+		_, again, _ := c.Get(s.Head, 7, protocol.Time(generation)) // the same for a running transfer
+		if string(again) != string(data) {
+			t.Fatal("two heads have the same number")
 		}
 	}
 }

@@ -199,10 +199,6 @@ func (m *Machine) Transfer() uint64 { return m.install.transfer }
 // Transferring reports whether a checkpoint transfer is in progress.
 func (m *Machine) Transferring() bool { return m.install.active }
 
-// fetchPause is the pause after each transfer, whatever its result,
-// so that a peer that has nothing newer is not asked in a tight loop.
-const fetchPause = 50 * time.Millisecond
-
 // rejectedPause is the pause after a transfer that is unlikely to succeed with any peer.
 const rejectedPause = 30 * time.Second
 
@@ -216,7 +212,7 @@ func (m *Machine) TakeRejected() error {
 
 func (m *Machine) endInstall(now protocol.Time) {
 	m.Learner.Expect(0)
-	m.install = installation{transfer: m.install.transfer, retryAt: now.Add(fetchPause)}
+	m.install = installation{transfer: m.install.transfer, retryAt: now.Add(fetch.Pause)}
 }
 
 // catchUpDeadline returns when the next transfer may start, if one is needed.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
 	"paxos/proposer"
@@ -60,7 +61,7 @@ func TestAnImageOfMoreThanWasDecidedIsRefusedBeforeItIsFetched(t *testing.T) {
 		m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}, Store: 9},
 			&protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: c.decided})
 		var refused error
-		for now := protocol.Time(1e6); now < protocol.Time(fetchPause); now += 1e6 {
+		for now := protocol.Time(1e6); now < protocol.Time(fetch.Pause); now += 1e6 {
 			for _, s := range turn(m, now) {
 				d.answer(m, now, s)
 			}

@@ -1,4 +1,4 @@
-package catchup
+package fetch
 
 import (
 	"bytes"
@@ -7,12 +7,12 @@ import (
 	"paxos/protocol"
 )
 
-// headCache keeps the heads that peers are fetching: a transfer takes many requests,
+// HeadCache keeps the heads that peers are fetching: a transfer takes many requests,
 // and each must see the same head although new checkpoints are written. It has two
 // entries, to limit memory. While both are in use, another peer that starts a transfer
 // gets the newer one: a head that is a few checkpoints old is still valid, while
 // replacing one would make its peer start again, and in turn replace another.
-type headCache struct{ entries [2]cachedHead }
+type HeadCache struct{ entries [2]cachedHead }
 
 type cachedHead struct {
 	number      uint64 // 0: empty
@@ -21,30 +21,24 @@ type cachedHead struct {
 }
 
 const (
-	// headIdle is how long after its last request a head is still in use:
+	// HeadIdle is how long after its last request a head is still in use:
 	// a peer that receives nothing for that long stops the transfer.
-	headIdle = 2 * time.Second
+	HeadIdle = 2 * time.Second
 	// headAge is how long a head is protected from replacement, so
 	// that peers that no longer need it cannot keep it permanently.
 	headAge = 10 * time.Second
 )
 
 func (e *cachedHead) busy(now protocol.Time) bool {
-	return e.number != 0 && now.Sub(e.used) < headIdle && now.Sub(e.since) < headAge
+	return e.number != 0 && now.Sub(e.used) < HeadIdle && now.Sub(e.since) < headAge
 }
 
-// newestHead returns the newest head in the form that peers receive, with the trailer.
-func (s *Server) newestHead() (protocol.Instance, []byte, error) {
-	applied, head, named, err := s.cfg.Store.HeadAndImages()
-	return applied, AppendTrailer(head, named), err
-}
-
-// get returns the head with the given number, or no data if it is gone and the
+// Get returns the head with the given number, or no data if it is gone and the
 // peer must start again. For number 0, it returns the newest head, or a cached one
 // if there is no space. A head may change although its number does not: images are
 // registered without a checkpoint, and those in the old trailer may be dropped. A
 // peer that is fetching the old head then sees another checksum, and starts again.
-func (c *headCache) get(newest func() (protocol.Instance, []byte, error), number uint64, now protocol.Time) (uint64, []byte, error) {
+func (c *HeadCache) Get(newest func() (protocol.Instance, []byte, error), number uint64, now protocol.Time) (uint64, []byte, error) {
 	e := c.find(number)
 	if number == 0 {
 		applied, data, err := newest()
@@ -65,7 +59,7 @@ func (c *headCache) get(newest func() (protocol.Instance, []byte, error), number
 	return e.number, e.data, nil
 }
 
-func (c *headCache) find(number uint64) *cachedHead {
+func (c *HeadCache) find(number uint64) *cachedHead {
 	for i := range c.entries {
 		if c.entries[i].number == number {
 			return &c.entries[i]
@@ -76,7 +70,7 @@ func (c *headCache) find(number uint64) *cachedHead {
 
 // admit replaces an entry that is not in use. If all
 // are in use, it returns the newest of them instead.
-func (c *headCache) admit(head cachedHead, now protocol.Time) *cachedHead {
+func (c *HeadCache) admit(head cachedHead, now protocol.Time) *cachedHead {
 	older, newer := &c.entries[0], &c.entries[1]
 	if newer.used < older.used {
 		older, newer = newer, older

@@ -1,11 +1,10 @@
-package catchup
+package fetch
 
 import (
 	"testing"
 	"time"
 
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // newestHead is a store whose newest head is of the given instance.
@@ -17,9 +16,9 @@ func (s newestHead) Head() (protocol.Instance, []byte, error) {
 
 // ask requests a head, or the newest one if number is 0, from a store whose newest
 // head is newest. It returns the head's number, or 0 if there is no such head.
-func (c *headCache) ask(t *testing.T, ms int, newest newestHead, number uint64) uint64 {
+func (c *HeadCache) ask(t *testing.T, ms int, newest newestHead, number uint64) uint64 {
 	t.Helper()
-	got, data, err := c.get(newest.Head, number, protocol.Time(0).Add(time.Duration(ms)*time.Millisecond))
+	got, data, err := c.Get(newest.Head, number, protocol.Time(0).Add(time.Duration(ms)*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +31,7 @@ func (c *headCache) ask(t *testing.T, ms int, newest newestHead, number uint64) 
 	return got
 }
 
-func (c *headCache) expect(t *testing.T, ms int, newest newestHead, number, want uint64) {
+func (c *HeadCache) expect(t *testing.T, ms int, newest newestHead, number, want uint64) {
 	t.Helper()
 	if got := c.ask(t, ms, newest, number); got != want {
 		t.Fatalf("at %d ms: requested head %d, got %d, want %d", ms, number, got, want)
@@ -41,8 +40,8 @@ func (c *headCache) expect(t *testing.T, ms int, newest newestHead, number, want
 
 // The newest head is cached only once, regardless of its slot.
 func TestAHeadIsCachedOnce(t *testing.T) {
-	var c headCache
-	idle := int(headIdle / time.Millisecond)
+	var c HeadCache
+	idle := int(HeadIdle / time.Millisecond)
 	c.expect(t, 0, 1, 0, 1)
 	c.expect(t, 1, 2, 0, 2)
 	c.expect(t, idle, 3, 0, 3)
@@ -54,7 +53,7 @@ func TestAHeadIsCachedOnce(t *testing.T) {
 // Three peers fetch heads while checkpoints continue. Each peer can
 // fetch the whole head that it started with, and memory stays bounded.
 func TestPeersDoNotTakeEachOthersHeadsAway(t *testing.T) {
-	var c headCache
+	var c HeadCache
 	heads := make([]uint64, 3)
 	for ms := range 3000 {
 		newest, peer := newestHead(1+ms), ms%3
@@ -68,7 +67,7 @@ func TestPeersDoNotTakeEachOthersHeadsAway(t *testing.T) {
 
 // A peer that asks while all cached heads are in use gets the newest of them.
 func TestTheNewestHeadInUseIsShared(t *testing.T) {
-	var c headCache
+	var c HeadCache
 	c.expect(t, 0, 1, 0, 1)
 	c.expect(t, 1, 2, 0, 2)
 	c.expect(t, 2, 3, 0, 2)
@@ -78,8 +77,8 @@ func TestTheNewestHeadInUseIsShared(t *testing.T) {
 
 // A head that is no longer requested is replaced by a newer one.
 func TestAnIdleHeadMakesRoom(t *testing.T) {
-	var c headCache
-	idle := int(headIdle / time.Millisecond)
+	var c HeadCache
+	idle := int(HeadIdle / time.Millisecond)
 	c.expect(t, 0, 1, 0, 1)
 	c.expect(t, 1, 2, 0, 2)
 	c.expect(t, idle, 3, 1, 1)
@@ -92,8 +91,8 @@ func TestAnIdleHeadMakesRoom(t *testing.T) {
 // A head that is requested continuously is also replaced.
 // Peers may be ahead of it and find it outdated each time.
 func TestAHeadDoesNotStayForEver(t *testing.T) {
-	var c headCache
-	idle, age := int(headIdle/time.Millisecond), int(headAge/time.Millisecond)
+	var c HeadCache
+	idle, age := int(HeadIdle/time.Millisecond), int(headAge/time.Millisecond)
 	for ms := 0; ms < age; ms += idle / 2 {
 		c.expect(t, ms, 1, 0, 1)
 	}
@@ -104,27 +103,12 @@ func TestAHeadDoesNotStayForEver(t *testing.T) {
 	c.expect(t, age, 3, 1, 0)
 }
 
-// imagesOf is a store whose head stays the same while the images that it names change.
-type imagesOf struct{ named storage.Images }
-
-func (s *imagesOf) Head() (protocol.Instance, []byte, error) {
-	return 7, AppendTrailer([]byte("a head"), s.named), nil
-}
-
-// Images change without a checkpoint. A peer that starts a transfer must not
-// be referred to a dropped image, even if heads are requested continuously.
-func TestAHeadInTheCacheNamesTheImagesThatThereAre(t *testing.T) {
-	var c headCache
-	s := new(imagesOf)
-	for generation := range uint32(5) {
-		s.named.Newest = storage.Image{Index: uint64(1000 * (generation + 1)), Generation: generation + 1, Pieces: 1, Bytes: 1}
-		number, data, err := c.get(s.Head, 0, protocol.Time(generation))
-		if _, got, _ := SplitTrailer(data); err != nil || number != 7 || got.Image != s.named.Newest {
-			t.Fatalf("head %d names %+v, want %+v (%v)", number, got.Image, s.named.Newest, err)
-		}
-		_, again, _ := c.get(s.Head, 7, protocol.Time(generation)) // the same for a running transfer
-		if string(again) != string(data) {
-			t.Fatal("two heads have the same number")
+func TestAChangedHeadReplacesTheCachedOneWithItsNumber(t *testing.T) {
+	var c HeadCache
+	for version := range byte(3) {
+		newest := func() (protocol.Instance, []byte, error) { return 7, []byte{version}, nil }
+		if _, data, _ := c.Get(newest, 0, protocol.Time(version)); data[0] != version {
+			t.Fatalf("version %d of the head, want %d", data[0], version)
 		}
 	}
 	if c.entries[1].number != 0 {
