@@ -8,7 +8,6 @@ import (
 
 	"paxos/engine/internal/apply"
 	"paxos/internal/base/rtt"
-	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
 )
 
@@ -33,7 +32,7 @@ type clock struct {
 }
 
 // hasNotes reports whether the cluster is known to allow notes.
-func (e *Engine) hasNotes() bool { return control.NotesEnabled(e.node.View().Front()) }
+func (e *Engine) hasNotes() bool { return notes.Enabled(e.node.View().Front()) }
 
 // startClock checks the members until all of them support notes.
 func (e *Engine) startClock(ctx context.Context) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
 	"paxos/list"
 	"paxos/node/internal/frontend"
 	"paxos/protocol"
@@ -32,7 +32,7 @@ func (s *Server) SetRetention(ctx context.Context, policy protocol.Retention) er
 // RequireFeatures returns when the list may have the engine's notes, which raises the cluster to version 2. The error is
 // ErrUnsupported while a member runs version 1, or holds the cluster there. It is for the list of a state machine.
 func (s *Server) RequireFeatures(ctx context.Context) error {
-	if control.NotesEnabled(s.View().Front()) {
+	if notes.Enabled(s.View().Front()) {
 		return nil
 	}
 	_, err := s.call(ctx, s.calls.submitEnableNotes)

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
 	"paxos/internal/lab/history"
 	"paxos/list"
@@ -61,7 +60,7 @@ func (j *checker) checkTime(h *host, n uint64, got time.Time) {
 func (c *serversClient) appendNote(h *host) {
 	w := c.l.w
 	c.doing = "appends a note"
-	if !control.NotesEnabled(h.process.List().Front()) {
+	if !notes.Enabled(h.process.List().Front()) {
 		c.ask(h, h.process.RequireFeatures(), c.proceed)
 		return
 	}

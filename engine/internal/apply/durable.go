@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
 	"paxos/internal/folder/datadir"
 	"paxos/list"
@@ -102,7 +101,7 @@ func (r *Reader) checkRestored(index, recorded uint64) error {
 // recall finds the state of the notes at a durable machine's position, from an image before it and the
 // entries in between. If there is no such image, the machine is restored. The view must reach the position.
 func (r *Reader) recall(ctx context.Context, view list.View) error {
-	if !control.NotesEnabled(view.Front()) { // package notes, invariant 5
+	if !notes.Enabled(view.Front()) { // package notes, invariant 5
 		r.recalled = true
 		return nil
 	}

@@ -9,7 +9,6 @@ import (
 	"paxos/internal/base/crc"
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
-	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -28,8 +27,9 @@ const (
 	rollCallRound = math.MaxUint64
 	// A page that begins after all instances is not part of any promise.
 	bindingsPage = math.MaxUint64
-	// A first policy that keeps everything has no other purpose. Version 1 refuses a store that has had a policy.
-	notesEpoch = 1
+	// NotesEpoch is that of EnableNotes: a first policy that keeps everything has no other purpose.
+	// Version 1 refuses a store that has had a policy.
+	NotesEpoch = 1
 )
 
 // Encode implements Message.
@@ -107,7 +107,7 @@ func (m CheckpointRequest) Encode() protocol.Message {
 
 // Encode implements Message.
 func (EnableNotes) Encode() protocol.Message {
-	return &protocol.Retain{Epoch: notesEpoch, Policy: &protocol.Retention{}}
+	return &protocol.Retain{Epoch: NotesEpoch, Policy: &protocol.Retention{}}
 }
 
 // Decode returns the control message that a process has sent as msg, or nil if msg is not one.
@@ -136,7 +136,7 @@ func Decode(from protocol.NodeID, msg protocol.Message) Message {
 			return Bindings{Promised: m.Ballot, Stores: m.Pins}
 		}
 	case *protocol.Retain:
-		if m.Epoch == notesEpoch && m.Policy != nil && *m.Policy == (protocol.Retention{}) {
+		if m.Epoch == NotesEpoch && m.Policy != nil && *m.Policy == (protocol.Retention{}) {
 			return EnableNotes{}
 		}
 	}
@@ -178,14 +178,6 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 		return SickLeader{Ballot: ballot, Silent: protocol.Tally(binary.LittleEndian.Uint64(m.Data[12:]))}
 	}
 	return nil
-}
-
-// NotesEnabled reports whether a list with the given front may have notes.
-func NotesEnabled(front list.Front) bool { return front.Epoch >= notesEpoch }
-
-// RetentionEnabled reports whether a list with the given front has had a trim, or a policy that was not EnableNotes.
-func RetentionEnabled(front list.Front) bool {
-	return front != list.Front{} && front != list.Front{Epoch: notesEpoch}
 }
 
 // A report is one byte. Version 2 knows the first three bits, so it obeys a hold, and passes the others on

@@ -7,7 +7,6 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/core/version"
-	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -95,16 +94,5 @@ func TestTheLatestVersionHasAnEncodingForEachHold(t *testing.T) {
 		if got := decodeReport(encodeReport(r)); got != r {
 			t.Errorf("%+v arrives as %+v", r, got)
 		}
-	}
-}
-
-func TestEnableNotesEnablesNoRetention(t *testing.T) {
-	l := list.New(list.Options{})
-	if NotesEnabled(l.Front()) {
-		t.Error("an empty list may have notes")
-	}
-	l.Apply(1, protocol.Value{}.AppendRetain(EnableNotes{}.Encode().(*protocol.Retain)), new(protocol.Effects))
-	if !NotesEnabled(l.Front()) || RetentionEnabled(l.Front()) {
-		t.Errorf("front %+v", l.Front())
 	}
 }

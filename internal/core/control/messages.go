@@ -67,6 +67,6 @@ type Floor struct{ Chunk uint64 }
 // VoteToLeader asks the acceptors to answer the next Accept only to Leader, its sender. Earlier releases ignore it.
 type VoteToLeader struct{ Leader protocol.Peer }
 
-// EnableNotes submits the command after which a list may have the engine's notes; see [NotesEnabled].
+// EnableNotes submits the command after which a list may have the engine's notes; see notes.Enabled.
 // It has no effect on a list that may have them already.
 type EnableNotes struct{}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/core/control"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -156,3 +157,6 @@ func (s *State) setMetadata(body []byte) {
 	}
 	s.Metadata = values
 }
+
+// Enabled reports whether a list with the given front may have notes; see [control.EnableNotes].
+func Enabled(front list.Front) bool { return front.Epoch >= control.NotesEpoch }

@@ -37,7 +37,7 @@ type membership struct {
 	Version int                `json:"version"` // of the cluster
 	Bytes   int64              `json:"bytes"`   // of that node's store
 	Unfit   bool               `json:"unfit"`   // that node asks to be replaced
-	Notes   bool               `json:"notes"`   // the list may have notes; see control.NotesEnabled
+	Notes   bool               `json:"notes"`   // the list may have notes; see notes.Enabled
 }
 
 const (

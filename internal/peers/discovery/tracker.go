@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/control"
 	"paxos/internal/core/meeting"
+	"paxos/internal/core/notes"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/transport/shared"
@@ -248,7 +248,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		Version: st.ClusterVersion,
 		Bytes:   st.Store.DatabaseBytes + log.DiskBytes*int64(log.Segments)/int64(max(log.Segments+log.Spares, 1)), // without spare files
 		Unfit:   t.unfit.Load(),
-		Notes:   control.NotesEnabled(st.Front),
+		Notes:   notes.Enabled(st.Front),
 	})
 }
 

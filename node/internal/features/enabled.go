@@ -2,6 +2,7 @@ package features
 
 import (
 	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
 	"paxos/internal/core/version"
 	"paxos/list"
 )
@@ -11,9 +12,14 @@ var inList = []struct {
 	feature version.Feature
 	used    func(*list.State) bool
 }{
-	{feature: version.Retention, used: func(l *list.State) bool { return control.RetentionEnabled(l.Front()) }},
-	{feature: version.Notes, used: func(l *list.State) bool { return control.NotesEnabled(l.Front()) }},
+	{feature: version.Retention, used: usedRetention},
+	{feature: version.Notes, used: func(l *list.State) bool { return notes.Enabled(l.Front()) }},
 	{feature: version.Batches, used: (*list.State).HasBatches},
+}
+
+// usedRetention reports whether a list has had a trim, or a policy that was not control.EnableNotes.
+func usedRetention(l *list.State) bool {
+	return l.Front() != list.Front{} && l.Front() != list.Front{Epoch: control.NotesEpoch}
 }
 
 // Enabled reports whether a list has used a feature, which then needs no further Check.

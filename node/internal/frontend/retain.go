@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/core/control"
+	"paxos/internal/core/notes"
 	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/features"
@@ -133,7 +134,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 func (x *retain) fulfilledBy(front list.Front) bool {
 	switch c := &x.command; {
 	case x.feature == version.Notes:
-		return control.NotesEnabled(front)
+		return notes.Enabled(front)
 	case c.Policy != nil:
 		return front.Policy == *c.Policy
 	default:
