@@ -94,10 +94,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}
 	}
 	if o.Self.Role.Votes() {
-		// The trim point is the checkpoint's instance. Decisions that are only in the log do not replace votes (rule 7).
-		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), acceptor.Restored{
-			Promised: restored.Promised, Votes: restored.Votes, Trim: restored.Applied, Recovering: restored.Recovering,
-		})
+		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), restored.Acceptor())
 		if err != nil {
 			return nil, err
 		}
@@ -106,7 +103,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}
 	}
 	if o.proposes() {
-		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), proposer.Restored{Round: restored.Round, Applied: restored.Applied}, p.List)
+		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), restored.Proposer(), p.List)
 	}
 	recovering := p.Acceptor != nil && p.Acceptor.Recovering()
 	if takesCalls || recovering { // a recovery needs a linearizable read
@@ -155,12 +152,7 @@ func (c *core) restoreList(restored storage.Restored, chunks *compare.Chunks) (*
 	if wrongKind {
 		return nil, errKind(c.o.Witness)
 	}
-	state, err := list.RestoreState(restored.Head, o)
-	// The store's checksum cannot tell the heads of two checkpoints apart, because each ends with its own CRC.
-	if err == nil && state.Applied() != restored.Applied {
-		return nil, fmt.Errorf("%w: the list's head is for instance %s, the checkpoint for %s", storage.ErrCorrupt, state.Applied(), restored.Applied)
-	}
-	return state, err
+	return restored.List(o)
 }
 
 // errKind returns the error for the store of another kind of member.

@@ -1,0 +1,163 @@
+package storage
+
+import (
+	"fmt"
+
+	"paxos/internal/base/crc"
+	"paxos/internal/core/fetch"
+	"paxos/learner"
+	"paxos/list"
+	"paxos/protocol"
+)
+
+// Checkpointer writes the checkpoints of a list, serves them to the Checkpointers of its peers, and
+// installs theirs. It is for a process with one loop: its methods wait for the disk, and are
+// not safe for concurrent use. Package node does the same in the background.
+type Checkpointer struct {
+	store *Store
+	list  *list.State
+	pins  *protocol.StoreBindings
+	heads fetch.HeadCache
+
+	fetcher  *fetch.Fetcher
+	fetching bool
+	retryAt  protocol.Time // the earliest start of the next transfer
+	fetched  *list.State   // the peer's list, without its chunks; nil until the head has arrived
+}
+
+// The sizes of one Piece and of the answer to one Fetch, in bytes. They suit datagrams, like the defaults of the cores.
+const (
+	pieceBytes  = 1400
+	answerBytes = 48 << 10
+)
+
+// NewCheckpointer returns a Checkpointer for the list that was restored from s, which
+// must not be SessionsOnly. pins is the table that the cores of the process share.
+func NewCheckpointer(s *Store, l *list.State, pins *protocol.StoreBindings) *Checkpointer {
+	return &Checkpointer{store: s, list: l, pins: pins, fetcher: fetch.NewFetcher(fetch.FetcherConfig{Window: answerBytes})}
+}
+
+// Write makes the list durable, and drops the log that it replaces. Only when it has returned
+// nil may the caller pass the list's instance to Acceptor.Trim and Learner.Checkpointed (rule 7).
+func (c *Checkpointer) Write() error {
+	if err := c.write(c.list); err != nil {
+		return err
+	}
+	c.list.Checkpointed(c.list.Length() / protocol.ChunkEntries)
+	return nil
+}
+
+// write writes a checkpoint of l, which is the own list or one that continues it.
+func (c *Checkpointer) write(l *list.State) error {
+	var chunks []Chunk
+	for _, closed := range c.list.TakeClosed() {
+		chunks = append(chunks, NewChunk(closed.Number, list.EncodeChunk(nil, closed.Raw), closed.Raw))
+	}
+	return c.store.Checkpoint(Checkpoint{
+		Covers:     c.store.Covered(),
+		Pins:       c.pins.List(),
+		Applied:    l.Applied(),
+		Head:       l.AppendHead(nil),
+		Chunks:     chunks,
+		ChunkCount: l.Length() / protocol.ChunkEntries,
+		Floor:      l.Front().Floor,
+	})
+}
+
+// Step handles a message, as a core does: it answers a peer's Fetch, and takes the Pieces of a transfer.
+func (c *Checkpointer) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
+	switch m := m.(type) {
+	case *protocol.Piece:
+		c.fetcher.Step(now, from, m, out)
+	case *protocol.Fetch:
+		if id := c.store.identity; m.Target == (protocol.Peer{Role: id.Role, ID: id.ID}) {
+			c.serve(now, from.Peer, m, out)
+		}
+	}
+}
+
+// serve sends a part of the last checkpoint, or an empty Piece if the store lacks it.
+func (c *Checkpointer) serve(now protocol.Time, to protocol.Peer, m *protocol.Fetch, out *protocol.Output) {
+	var data []byte
+	var err error
+	number := m.Number
+	switch m.Kind {
+	case protocol.BlobHead:
+		number, data, err = c.heads.Get(c.store.Head, number, now)
+	case protocol.BlobChunk:
+		data, err = c.store.Chunk(number)
+	}
+	if err != nil {
+		out.Fail(fmt.Errorf("serve a checkpoint to %s %s: %w", to.Role, to.ID, err))
+		return
+	}
+	for _, piece := range fetch.Pieces(m.Kind, number, data, crc.Of(data), m, pieceBytes, answerBytes) {
+		out.SendTo(to, piece)
+	}
+}
+
+// CatchUp fetches a peer's checkpoint if l is Behind, and repeats a transfer that has failed. Call it
+// in every turn and at least every 10 ms, after out.Decided was applied and cleared.
+//
+// If installed is true, the peer's checkpoint is durable here, and the list has its state. The caller
+// then passes the list's instance to Learner.Advance and Proposer.Applied, and continues as after Write.
+func (c *Checkpointer) CatchUp(now protocol.Time, l *learner.Learner, out *protocol.Output) (installed bool, err error) {
+	if peer, _, behind := l.Behind(); behind && !c.fetching && now >= c.retryAt {
+		c.fetching = true
+		c.fetcher.Start(now, peer, out)
+	}
+	if !c.fetching {
+		return false, nil
+	}
+	if err := c.receive(now, out); err != nil {
+		peer := c.fetcher.Peer()
+		return false, fmt.Errorf("fetch the checkpoint of %s %s: %w", peer.Role, peer.ID, err)
+	}
+	if c.fetched != nil {
+		l.Expect(c.fetched.Applied()) // the peers keep the later decisions only for a while
+	}
+	overtaken := c.fetched != nil && c.fetched.Applied() <= c.list.Applied()
+	// A decision that is delivered but not applied would not fit the new list.
+	complete := !overtaken && c.fetcher.Done() && len(out.Decided) == 0
+	if complete {
+		err = c.install()
+	}
+	if complete || overtaken || c.fetcher.Failed() != nil {
+		l.Expect(0)
+		c.fetcher.Cancel()
+		c.fetching = false
+		c.fetched = nil
+		c.retryAt = now.Add(fetch.Pause)
+	}
+	return complete && err == nil, err
+}
+
+// receive takes the head and the chunks that have arrived, and checks them (rule 11).
+func (c *Checkpointer) receive(now protocol.Time, out *protocol.Output) (err error) {
+	c.fetcher.Tick(now, out)
+	if head, ok := c.fetcher.TakeHead(); ok {
+		if c.fetched, err = list.RestoreState(head.Data, list.Options{}); err != nil {
+			return err
+		}
+		first := max(c.list.Length()/protocol.ChunkEntries, c.fetched.Front().Floor)
+		c.fetcher.WantChunks(now, first, c.fetched.Length()/protocol.ChunkEntries, out)
+	}
+	var chunks []Chunk
+	for _, blob := range c.fetcher.TakeChunks() {
+		raw, err := list.DecodeChunk(nil, blob.Data)
+		if err != nil {
+			return fmt.Errorf("chunk %d: %w", blob.Number, err)
+		}
+		chunks = append(chunks, NewChunk(blob.Number, blob.Data, raw))
+	}
+	// Chunks are decided and never change, so they may be stored before their head.
+	return c.store.PutChunks(chunks)
+}
+
+// install makes the fetched list durable, and only then replaces the one in memory.
+func (c *Checkpointer) install() error {
+	if err := c.write(c.fetched); err != nil {
+		return err
+	}
+	return c.list.Restore(c.fetched.AppendHead(nil))
+}

@@ -1,0 +1,72 @@
+package storage
+
+import (
+	"fmt"
+
+	"paxos/acceptor"
+	"paxos/list"
+	"paxos/proposer"
+	"paxos/protocol"
+)
+
+// Acceptor returns the state for acceptor.New.
+func (r Restored) Acceptor() acceptor.Restored {
+	return acceptor.Restored{
+		Promised:   r.Promised,
+		Votes:      r.Votes,
+		Trim:       r.Applied, // decisions that are only in the log do not replace votes (rule 7)
+		Pins:       r.Pins,
+		Recovering: r.Recovering,
+	}
+}
+
+// Proposer returns the state for proposer.New.
+func (r Restored) Proposer() proposer.Restored {
+	return proposer.Restored{Round: r.Round, Pins: r.Pins, Applied: r.Applied}
+}
+
+// List returns the list at r.Applied, which is empty if the store has no head. The
+// caller may apply r.Learned to it, or learn these decisions again from its peers.
+func (r Restored) List(o list.Options) (*list.State, error) {
+	l := list.New(o)
+	if r.Head != nil {
+		if err := l.Restore(r.Head); err != nil {
+			return nil, err
+		}
+	}
+	// The store's checksum cannot tell the heads of two checkpoints apart, because each ends with its own CRC.
+	if l.Applied() != r.Applied {
+		return nil, fmt.Errorf("%w: the list's head is for instance %s, the checkpoint for %s", ErrCorrupt, l.Applied(), r.Applied)
+	}
+	return l, nil
+}
+
+// CommitOutput makes the records of out durable, and then returns all its messages, including those that
+// have waited for the records (rule 1). It removes both from out, and leaves out.Decided to the caller.
+// It returns no message together with an error, which is out.Fatal or one of Commit.
+//
+// The caller must also pass the messages to all cores of its own process: the
+// leader's acceptor votes like any other, and its learner needs the Accepts.
+func (s *Store) CommitOutput(out *protocol.Output) ([]protocol.Send, error) {
+	if out.Fatal != nil {
+		return nil, out.Fatal
+	}
+	var b Batch
+	for _, rec := range out.Records {
+		if full := int64(b.Bytes()) >= s.MaxBatchBytes()/2; full { // the other half is for the last record
+			if err := s.Commit(&b); err != nil {
+				return nil, err
+			}
+			b.Reset()
+		}
+		b.Add(rec)
+	}
+	if err := s.Commit(&b); err != nil {
+		return nil, err
+	}
+	held := out.TakeHeld()
+	sends := append(out.Now, held.Release()...)
+	out.Now = nil
+	out.Records = nil
+	return sends, nil
+}
