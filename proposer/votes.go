@@ -46,8 +46,8 @@ func (v *votes) trimTo(trim protocol.Instance) {
 	}
 }
 
-// choose returns what must be proposed for i: the value of the vote with the highest
-// ballot, or a no-op if no acceptor reported a vote, a later vote exists, and the
+// choose is the rule of phase 1. It returns what must be proposed for i: the value of the vote with
+// the highest ballot, or a no-op if no acceptor reported a vote, a later vote exists, and the
 // instance is above applied, up to which this process has applied what is decided.
 //
 // If the instance was applied here but no acceptor reported a vote, nothing may be proposed for
@@ -58,9 +58,14 @@ func (v *votes) choose(i, applied protocol.Instance) (value protocol.Value, ok b
 	if i <= v.trim || i > v.last {
 		panic(fmt.Sprintf("proposer: rule 5: recovery of instance %d, trim point %d, last vote %d", i, v.trim, v.last))
 	}
-	vote, reported := v.best[i]
-	return vote.Value, reported || i > applied
+	if vote, reported := v.best[i]; reported {
+		return vote.Value, true // it may be chosen already, so no other value may be proposed
+	}
+	return noOp, i > applied
 }
+
+// noOp fills an instance in which nothing can have been chosen, so that the later ones can be applied.
+var noOp protocol.Value
 
 // allow reports whether value must be proposed for i.
 func (v *votes) allow(i, applied protocol.Instance, value protocol.Value) bool {
