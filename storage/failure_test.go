@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -202,10 +201,12 @@ func TestABatchThatIsTooLargeIsRefusedAndTheStoreLives(t *testing.T) {
 	must(t, w.commit(vote(1, 1)))
 }
 
-func ExampleStore_fail() {
+func TestAFullDiskNamesTheFolderAndTheRemedy(t *testing.T) {
+	const want = "write 3 records to the log: disk is full: free space for /data and start again: no space left on device: the store is closed: nothing that was acknowledged is lost"
 	s := &Store{dir: "/data"}
-	fmt.Println(s.fail("write 3 records to the log", unix.ENOSPC))
-	// Output: write 3 records to the log: disk is full: free space for /data and start again: no space left on device: the store is closed: nothing that was acknowledged is lost
+	if got := s.fail("write 3 records to the log", unix.ENOSPC); got.Error() != want {
+		t.Error(got)
+	}
 }
 
 // Rule 9: OnEnd is called immediately and only once, even if a reader detects the failure.
