@@ -69,7 +69,7 @@ func (a *Acceptor) repeatAccepted(held *protocol.Vote, m *protocol.Accept, out *
 }
 
 // accepted holds the answer until the records of this output are durable. One
-// message covers all votes of a group commit, as far as they fit a datagram.
+// message covers the votes of one ballot in this output, as far as they fit a datagram.
 func (a *Acceptor) accepted(b protocol.Ballot, i protocol.Instance, out *protocol.Output) {
 	last, ok := out.LastHeld().(*protocol.Accepted)
 	// An answer that only the leader gets takes no further vote: the other learners may need it.

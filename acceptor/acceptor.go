@@ -103,7 +103,8 @@ func (a *Acceptor) restoreVotes(votes []protocol.Vote) error {
 	return nil
 }
 
-// Step handles a message. It ignores messages that are not for an acceptor.
+// Step handles a message, also one from the proposer of its own process. It ignores messages that are not for an
+// acceptor. A vote refers to the bytes of m, so the caller must never reuse the buffer that m was decoded from.
 func (a *Acceptor) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	if a.stopped {
 		return
@@ -127,6 +128,7 @@ func (a *Acceptor) Step(now protocol.Time, from protocol.Sender, m protocol.Mess
 
 // Trim deletes the votes up to and including upTo. The caller guarantees that this process's
 // own durable checkpoint contains the list up to upTo (rule 7). The trim point never decreases.
+// An acceptor that is never trimmed stops voting; see Config.MaxVoteBytes.
 func (a *Acceptor) Trim(upTo protocol.Instance) {
 	a.votes.trimTo(upTo)
 	a.Learned(upTo)

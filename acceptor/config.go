@@ -27,17 +27,20 @@ type Config struct {
 	// MaxVoteBytes is the total size of votes, in bytes, at which the
 	// acceptor stops voting for instances beyond the last one; default
 	// 32 MiB. Votes that fill gaps, replace others, or are cast with a nearly full disk may take as much again.
+	// Only Trim makes room, so without a checkpoint before this limit and MaxOpen, the cluster stalls without an error.
 	MaxVoteBytes int
 	// Window is the receive window granted to the leader, in bytes.
 	Window uint32
 }
 
-// Restored is the state of an acceptor as read from its store.
+// Restored is the state of an acceptor as read from its store. storage.Restored.Acceptor returns it.
 type Restored struct {
-	Promised protocol.Ballot         // the highest Promised record; votes may be higher
-	Votes    []protocol.Vote         // in any order; the highest ballot of an instance counts
-	Trim     protocol.Instance       // the applied instance of the process's own durable checkpoint
-	Pins     []protocol.StoreBinding // in any order
+	Promised protocol.Ballot // the highest Promised record; votes may be higher
+	Votes    []protocol.Vote // in any order; the highest ballot of an instance counts
+	// Trim is the applied instance of the process's own durable checkpoint: storage.Restored.Applied. It must be set.
+	// Otherwise the erased votes look like no votes, and a new leader replaces decided values (rule 6).
+	Trim protocol.Instance
+	Pins []protocol.StoreBinding // in any order
 
 	// Recovering is set if Votes may be incomplete. Promised must then be above every ballot that
 	// was promised before. The acceptor votes, but elects no leader until Recovered (rule 14).

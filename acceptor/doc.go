@@ -2,6 +2,9 @@
 // for values, and keeps its votes until its own checkpoint makes them redundant. It has no clock,
 // file, socket or goroutine: the same events produce the same outputs.
 //
+// Create it with [New], and pass each message to [Acceptor.Step]. Call [Acceptor.Learned] after each
+// applied instance, and [Acceptor.Trim] after each checkpoint. examples/minimal is a whole node.
+//
 // # Relation to the papers
 //
 // In Lamport, "Paxos Made Simple" (2001), section 2.2, phase 1b is [Acceptor.Step] with a Prepare,
@@ -14,13 +17,14 @@
 //   - Votes are deleted when this process's own durable checkpoint contains the list up to them
 //     ([Acceptor.Trim], rule 7). A Promise carries this trim point. An Accept at or below it is
 //     answered with Trimmed, not with a vote (rule 6).
-//   - A Promise is sent in pages, because the votes may not fit one datagram. Each page
-//     answers one Prepare, and no state is kept between them. That is safe: once a ballot
+//   - A Promise is sent in pages, because the votes may not fit one datagram. Between pages,
+//     the acceptor remembers only which ones are in flight, and only in memory. Safety does not depend
+//     on that: each page is built from the current votes, and names its range. Once a ballot
 //     is promised, no lower one can change a vote, so pages sent at different times
 //     belong to one promise. If the trim point advances in between, the later pages
 //     report it, and the proposer must catch up (rule 6).
-//   - A live leader is protected: PreVote is granted only if no message from a leader
-//     arrived for Config.LeaderTimeout, or if the connection from the leader has ended.
+//   - A live leader is protected: PreVote is granted only if no leader or candidate was heard
+//     for Config.LeaderTimeout, or if it has stepped down or its connection has ended.
 //   - Stores have an identity (rule 10), and the acceptor votes only in a ballot whose owner has
 //     reported which stores it knows; see identity.go.
 //   - An acceptor that may have lost votes (Restored.Recovering) grants no PreVote and sends no

@@ -9,9 +9,11 @@ import (
 	"paxos/protocol"
 )
 
-// An acceptor whose store was wiped has lost its promises, and one whose store was copied
-// votes twice under one name. So every process durably records which store each acceptor
-// uses (rule 10). Acceptors learn each other's stores from the proposers, and report them
+// An acceptor whose store was wiped or swapped has lost its promises. So every process
+// durably records which store each acceptor uses (rule 10). That does not show a copy, which
+// has the same id; see protocol.Progress.
+//
+// Acceptors learn each other's stores from the proposers, and report them
 // in their Promises: a proposer that knows only the new store of a wiped acceptor learns
 // from the other acceptors that it is new.
 //

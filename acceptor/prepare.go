@@ -6,8 +6,8 @@ import (
 	"paxos/protocol"
 )
 
-// promiseBurst is the maximum size of all pages that answer one Prepare, in bytes.
-// All acceptors answer at the same time, into one proposer's socket buffer.
+// promiseBurst is the size of the pages that answer one Prepare, in bytes, unless a single page is
+// larger. All acceptors answer at the same time, into one proposer's socket buffer.
 const promiseBurst = 16 << 10
 
 // prepare is phase 1b. Unless the acceptor has promised a higher ballot, it

@@ -20,7 +20,7 @@ var ErrTooLong = errors.New("command too long")
 
 // Client is the core of a client. It is not safe for concurrent use.
 //
-// Its messages alias its memory: encode the messages in the Output before the next call.
+// Its messages alias its memory: encode the messages in the Output before the next batch of events.
 type Client struct {
 	cfg         Config
 	rng         *rand.Rand

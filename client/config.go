@@ -10,7 +10,10 @@ import (
 
 // Config is the configuration of a client. Nonce must be random and
 // new for every client: it identifies the session before the session
-// has an id. The zero value of any other field selects its default.
+// has an id. With a nonce that was used before, such as zero, a restarted client continues
+// the old session, and the list skips its commands as repetitions.
+//
+// The zero value of any other field selects its default.
 type Config struct {
 	Nonce         protocol.Nonce
 	Seed          uint64        // for the jitter of retransmissions

@@ -39,8 +39,8 @@
 //
 // # Usage
 //
-// Offer commands until it returns false; call Flush once per batch of events, Step for every
-// received message, and Tick at the Deadline. Payloads are copied once, into a ring buffer that
+// For each batch of events, call Step for every received message, Tick if the Deadline has passed,
+// Offer until it returns false, and Flush once. Payloads are copied once, into a ring buffer that
 // is allocated for the first one; further commands and runs allocate nothing. Messages in the
-// Output alias that buffer: encode them before the next call.
+// Output alias that buffer: encode them before the next batch.
 package client

@@ -17,15 +17,17 @@ type Config struct {
 	Peers  []protocol.Peer         // the processes to ask, usually the acceptors; Self is ignored
 
 	// AskDelay is how long after the last delivery a peer is asked for instances
-	// that are known to exist; default 3 ms. It doubles with each request, up to
-	// MaxAskDelay, default 100 ms, and is reset by every delivery.
+	// that are known to be decided; default 3 ms. It doubles with each request, up to
+	// MaxAskDelay, default 100 ms, and is reset by every delivery. For instances
+	// that are only known to be proposed, the wait is MaxAskDelay.
 	AskDelay, MaxAskDelay time.Duration
 	// MaxAhead is the maximum number of undelivered instances that are recorded; default 16,384.
 	MaxAhead int
 	// MaxHeldBytes limits the undelivered values, in bytes; default 8 MiB.
 	MaxHeldBytes int
-	// CacheBytes limits the delivered values kept to answer Ask,
-	// in bytes. If it is 0, none are kept and no Ask is answered.
+	// CacheBytes limits the delivered values kept to answer Ask, in bytes. Those that are not Checkpointed
+	// may take as much again. It has no default: with 0, an Ask gets neither decisions nor Trimmed. Set it
+	// wherever other learners have this one among their Peers, or a lost message stalls them without an error.
 	CacheBytes int
 	// ReplyBytes limits both the answer to one Ask and the
 	// decisions requested at once, in bytes; default 48 KiB.

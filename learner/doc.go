@@ -2,6 +2,9 @@
 // are decided, delivers them strictly in instance order, and recovers what the network lost. It
 // has no clock, file, socket or goroutine: the same events produce the same outputs.
 //
+// Create it with [New], pass each message to [Learner.Step], call [Learner.Tick] at the Deadline,
+// and apply the decisions in Output.Decided. examples/minimal is a whole node.
+//
 // # How an instance becomes known
 //
 // A value is chosen when a majority of the acceptors has accepted it in one ballot (Lamport,
@@ -46,7 +49,7 @@
 // The first one from an acceptor binds it: the record is added to the log, and the vote counts
 // immediately. If this process crashes before the binding is durable, it has lost a binding, not a vote.
 // That matters only if the acceptor is wiped at the same time, and then the leader and the other
-// acceptors still have their bindings: a leader counts no vote before its own bindings are durable, and
+// acceptors still have their bindings: a candidate counts a promise only if its binding is durable, and
 // ignores the promise of the new store. The learner's binding is an additional safeguard that is not
 // worth a disk write before delivery (learners never wait for their own disk).
 //
@@ -58,8 +61,8 @@
 //
 // Undelivered instances are kept in a ring of at most Config.MaxAhead slots, with at most
 // Config.MaxHeldBytes of values. What does not fit is dropped and requested later. The next
-// instance always fits. Delivered values are kept to answer other processes, up to
-// Config.CacheBytes; see cache.go.
+// instance always fits. Delivered values are kept to answer other processes; see
+// Config.CacheBytes.
 //
 // # Files
 //

@@ -75,7 +75,8 @@ func New(cfg Config, applied protocol.Instance, bindings []protocol.StoreBinding
 	return l
 }
 
-// Step handles a message. It ignores messages that are not for a learner.
+// Step handles a message, also one from another core of its own process. It ignores messages that are not for a
+// learner. Decisions refer to the bytes of m, so the caller must never reuse the buffer that m was decoded from.
 func (l *Learner) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	switch m := m.(type) {
 	case *protocol.Accept:

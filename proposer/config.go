@@ -38,15 +38,15 @@ type Config struct {
 	// all acceptors, for at most ElectionMax and 2 s. The empty stores of a majority may be wiped ones (rule 10).
 	AwaitFounders bool
 	// Reliable means that the acceptors are list servers behind connections, and that the caller reports
-	// losses with Resend. Without that call, an Accept is sent again only after 2 s without progress.
+	// losses with Resend. Without that call, an Accept is sent to a voter again only after 2 s without progress.
 	Reliable bool
 
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms, or half of ElectionMin if that is less
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms
-	ElectionMax   time.Duration // longest; a leader without a majority steps down after it; 800 ms
+	ElectionMax   time.Duration // longest; a leader without a majority steps down after it; 800 ms, or ElectionMin if that is more
 	StartupMax    time.Duration // longest wait before a process's first candidacy; 60 ms
 	RetransmitMin time.Duration // shortest wait before a retransmission; 8 ms
-	RetransmitMax time.Duration // longest; 160 ms
+	RetransmitMax time.Duration // longest; 160 ms, or RetransmitMin if that is more
 	StallTimeout  time.Duration // a leader that has stalled for this long steps down; 3 s
 	MismatchEvery time.Duration // interval of StoreMismatch messages about one acceptor; 1 s
 
@@ -60,9 +60,11 @@ type Config struct {
 	StrangerEvery time.Duration
 }
 
-// Restored is the state from the store; zero at the first start.
+// Restored is the state from the store; zero at the first start. storage.Restored.Proposer returns it.
 type Restored struct {
-	Round   uint64 // the highest Round record
+	// Round is the highest protocol.Round record that was ever written (rule 3). The proposer does not report it
+	// for a checkpoint: package storage keeps it, and a caller with another store must track these records itself.
+	Round   uint64
 	Pins    []protocol.StoreBinding
 	Applied protocol.Instance
 }

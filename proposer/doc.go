@@ -23,7 +23,8 @@
 // majority grants the pre-vote does the follower take a ballot. Its round is above all
 // that it has seen or used, and recorded before the Prepare may leave (rule 3). Two
 // candidates can refuse each other only for a while: the one with the lower ballot stands
-// by when it receives the other's Prepare or a Nack, and waits twice as long each time.
+// by when it receives the other's Prepare or a Nack. After each Nack or timeout it waits
+// twice as long, up to four election timeouts.
 //
 // phase1.go: one Prepare covers all instances from 1 on, whatever is applied here. An
 // acceptor answers in pages, from its trim point on. Each page must continue where the
@@ -47,10 +48,11 @@
 //
 // # Informing the acceptors
 //
-// An acceptor does not receive the Accepted of the others. It learns what is decided from a
-// leader's [protocol.CommitMark], or from another acceptor that has learned it. Only an acceptor
-// that knows what is decided applies it, checkpoints it, deletes its votes, and can answer
-// late learners. A leader must therefore inform the acceptors, whatever its predecessor has
+// A multicast acceptor does not receive the Accepted of the others, and a list server may miss them. An
+// acceptor then learns what is decided from a leader's [protocol.CommitMark], or from
+// another acceptor that has learned it. Only an acceptor that knows what is decided
+// applies it, checkpoints it, deletes its votes, and can answer late learners.
+// A leader must therefore inform the acceptors, whatever its predecessor has
 // reported, and whatever it knows itself. The invariant of a leadership that continues is:
 //
 //	every instance is at or below the trim point of an acceptor, which has it
@@ -60,7 +62,7 @@
 //
 // It holds at the beginning, because phase 1 begins at instance 1 and everything above T is
 // proposed again. An open instance is settled only by a majority's Accepted of this ballot, which
-// the proposer counts itself, or by an acceptor's Trimmed. Applying the instance here only drives
+// the proposer counts itself, or by an acceptor's trim point. Applying the instance here only drives
 // acknowledgements and admission: the Accepted of an older ballot may arrive late and be counted
 // only by the learner of this process, which does not inform the acceptors. Applying it does not
 // allow the leader to mark it either. A mark states that an instance is decided with *the value
@@ -158,8 +160,9 @@
 //
 // For each batch of events, call Step for every message (including Submit and
 // Open), Applied for what the learner of the process found, and then Flush once.
-// Call Tick at the Deadline. A leader's own Accepts and Heartbeats must reach
-// the learner of its own process. Nothing here is safe for concurrent use.
+// Call Tick at the Deadline. The proposer's messages must also reach the other cores of its
+// own process: the learner needs the Accepts and Heartbeats, and an acceptor needs all of them.
+// Nothing here is safe for concurrent use. examples/minimal is a whole node.
 //
 // Everything is bounded: open instances and bytes by the window,
 // queued bytes by QueueBytes, cursors and openings by constants, and

@@ -19,7 +19,7 @@ import (
 //
 // Every instance is in one of these ranges (see "Informing the
 // acceptors" in doc.go). The last instance applied here may be anywhere
-// from markFirst-1 to recoverEnd, and moves none of the borders.
+// up to the higher of next-1 and recoverEnd, and moves none of the borders.
 type leadership struct {
 	cfg     Config
 	ballot  protocol.Ballot

@@ -8,9 +8,8 @@ import "paxos/protocol"
 // after each change, before Applied is called with the instance (or the fetched checkpoint)
 // that changed them. Without any call, the Quorum of the Config votes permanently.
 //
-// A promise counts as long as its acceptor remains a member without interruption. An acceptor
-// that was added again may have another store, because no process kept its binding meanwhile. A
-// proposer that is catching up may have missed the interruption, so its promises no longer count.
+// A promise counts as long as its acceptor remains a voter without interruption. A proposer that is
+// catching up, or has skipped a change, may have missed an interruption, so its promises no longer count.
 func (p *Proposer) Configure(now protocol.Time, m protocol.Membership) {
 	before := p.members
 	p.members = m

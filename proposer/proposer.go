@@ -26,7 +26,8 @@ func New(cfg Config, restored Restored, sessions Sessions) *Proposer {
 	return p
 }
 
-// Step handles a message. It ignores messages that are not for a proposer.
+// Step handles a message. It ignores messages that are not for a proposer. It keeps
+// references to the bytes of m, so the caller must never reuse the buffer that m was decoded from.
 func (p *Proposer) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	p.start(now)
 	p.interruptBurst(from.Peer, m)
@@ -202,8 +203,9 @@ func (p *Proposer) Leader() protocol.NodeID {
 }
 
 // Reported returns the last instance with a vote in the promises that elected this
-// proposer, or 0 if it is not elected. No later instance was decided below its ballot,
-// because the acceptors of a decision and those of the promises have one in common.
+// proposer, or 0 if it is not elected. No instance above both this one and their
+// highest trim point was decided below its ballot, because the acceptors of a
+// decision and those of the promises have one in common.
 func (p *Proposer) Reported() protocol.Instance {
 	if p.state < catchingUp {
 		return 0

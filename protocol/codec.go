@@ -6,10 +6,9 @@ import (
 	"paxos/internal/base/crc"
 )
 
-// All integers are little-endian. Fields that occur once per
-// message have a fixed width; repeated ones are uvarints.
+// Integers are little-endian with a fixed width, or uvarints; see each encoder.
 
-// Castagnoli is the CRC-32C table for all checksums, on the wire and on disk.
+// Castagnoli is the CRC-32C table for the checksums of datagrams and stored data.
 var Castagnoli = crc.Table
 
 // reader consumes fields from the front of a byte slice. After the

@@ -100,22 +100,48 @@
 // # Message flow
 //
 //	client   -> proposers   Open, Submit
-//	proposer -> clients     Opened, Acks, Expired, and one Heartbeat when it begins to lead
+//	proposer -> clients     Opened, Acks, Expired, and a Heartbeat when it begins to lead, or about full disks
 //	proposer -> acceptors   PreVote, Prepare, Accept, Heartbeat, TransferLeadership, StoreMismatch
 //	acceptor -> proposers   PreVoteResponse, Promise, Nack, HeartbeatAck
 //	acceptor -> learners    Accepted, Trimmed
-//	server   -> proposers   Read, Reconfigure, Retain
-//	proposer -> server      ReadAt
+//	any      -> proposers   Read, Reconfigure, Retain
+//	proposer -> any         ReadAt
 //	proposer -> proposers   LinkReport, TransferLeadership
 //	server   -> leader      ClaimLeadership
-//	server   -> servers     Checksum, Compare, Compared, LinkReport, Founding
+//	server   -> servers     Checksum, Compare, Compared, LinkReport, Founding, and HeartbeatAck with a witness
 //	acceptor -> any         ProgressReport
 //	any      -> acceptor    ProgressSeen
 //	acceptor -> acceptors   Sightings, through a proposer
-//	any      -> any         Ask, Decided, Fetch, Piece, Ping
+//	any      -> any         Ask, Decided, Trimmed, Fetch, Piece, Ping
 //
 // Learners and standby proposers also listen to the acceptors' group, where they receive
 // the values in the Accept messages.
+//
+// # Control messages
+//
+// Fifteen further messages have no type of their own. A process drops a type that it does not know,
+// and would then look as if it were down. So each of these travels as an older message with a
+// field that marks it, and earlier releases react to that message in a suitable way:
+//
+//	message            travels as                       purpose
+//	VersionQuestion    Fetch of chunk 2^60+1            asks which version a process runs
+//	VersionAnswer      Piece of that chunk              answers it
+//	ConditionQuestion  Fetch of chunk 2^60+3            asks for a member's health
+//	ConditionAnswer    Piece of that chunk              answers it
+//	Probe              Fetch of chunk 2^60              asks whether a voter could help to elect a leader
+//	ProbeAnswer        Piece of that chunk              answers it
+//	WitnessProbe       PreVote of round 1               asks a witness the same
+//	WitnessAnswer      PreVoteResponse of round 1       answers it
+//	RollCall           PreVote of the last round        makes every acceptor show that it exists
+//	Bindings           Promise from the last instance   refuses a Prepare whose bindings differ (rule 10)
+//	CheckpointRequest  Fetch of a certain head          asks for a checkpoint that includes an instance
+//	Floor              Piece of chunk 2^60+2            reports which chunks are trimmed
+//	SickLeader         Piece of chunk 2^60+4            explains an unplanned hand-over
+//	VoteToLeader       Fetch of chunk 2^60+5            asks that only the leader gets the next vote
+//	EnableNotes        Retain of an empty first policy  permits the engine's notes in the list
+//
+// Only package internal/core/control encodes and decodes them. A program
+// that connects the cores itself passes them on like any other message.
 //
 // # Membership
 //
@@ -126,8 +152,9 @@
 //
 // A core responds to each event by adding to an [Output]. Messages in Output.Now may be
 // sent immediately. Messages that must wait for the disk are passed to [Output.Persist]
-// with their records. They are inaccessible until the node loop, the only caller of
-// [Held.Release], knows that the records are durable (rule 1).
+// with their records. The code that syncs the log takes them out with [Held.Release], when these
+// records and all earlier ones are durable (rule 1): the group commit of package node,
+// or storage.Store.CommitOutput.
 //
 // # Limits
 //

@@ -53,8 +53,9 @@ func AppendMessage(b []byte, cluster ClusterID, from Sender, m Message) []byte {
 	return appendU32(b, crc.Of(b[start:]))
 }
 
-// DecodeMessage verifies and decodes a datagram. The message aliases
-// data. The error is, or wraps, one of the Err... values above.
+// DecodeMessage verifies and decodes a datagram. The message aliases data, and the
+// cores keep parts of it, such as the value of a vote. So data must never be overwritten: read each
+// datagram into new memory, or copy it. The error is, or wraps, one of the Err... values above.
 func DecodeMessage(cluster ClusterID, data []byte) (Sender, Message, error) {
 	from, typ, err := Peek(cluster, data)
 	if err != nil {
@@ -88,7 +89,7 @@ func PeekCluster(data []byte) ClusterID {
 
 // Peek decodes the header of a datagram without verifying the
 // checksum. That is enough to drop datagrams of other clusters, and
-// the process's own, cheaply. Do not use the result for anything else.
+// the process's own, cheaply. The result must not reach a core.
 func Peek(cluster ClusterID, data []byte) (Sender, MessageType, error) {
 	switch {
 	case len(data) < 4 || data[0] != magic0 || data[1] != magic1:

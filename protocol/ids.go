@@ -14,7 +14,8 @@ func (id NodeID) Valid() bool { return id != 0 }
 func (id NodeID) String() string { return fmt.Sprintf("%d", uint32(id)) }
 
 // StoreID identifies a store. It is chosen at random when the store is formatted, so
-// that a store that was wiped, copied or swapped is detected (rule 10). 0 means none.
+// that a store that was wiped or swapped is detected (rule 10). A copy has the same id; an older
+// one is detected by its Progress. 0 means none.
 type StoreID uint64
 
 func (s StoreID) String() string { return fmt.Sprintf("%016x", uint64(s)) }

@@ -1,7 +1,7 @@
 package protocol
 
 // Message is a message between processes. A decoded message
-// aliases its datagram, whose buffer is not reused.
+// aliases its datagram, whose buffer must not be reused; see DecodeMessage.
 type Message interface {
 	// Type returns the message's code on the wire.
 	Type() MessageType
@@ -98,7 +98,7 @@ type Accept struct {
 	Value    Value
 }
 
-// Accepted is the phase 2b message for all instances of one group commit.
+// Accepted is the phase 2b message for one or more instances.
 type Accepted struct {
 	Ballot Ballot
 	Spans  []Span

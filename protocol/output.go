@@ -77,8 +77,8 @@ func (h Held) Len() int { return len(h.sends) }
 // Join appends the messages of g to h.
 func (h *Held) Join(g Held) { h.sends = append(h.sends, g.sends...) }
 
-// Release removes and returns the messages for sending. Only the node loop
-// calls it, and only after their records have become durable (rule 1).
+// Release removes and returns the messages for sending. The caller must
+// know that their records, and all earlier ones, are durable (rule 1).
 func (h *Held) Release() []Send {
 	sends := h.sends
 	h.sends = nil

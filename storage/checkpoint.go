@@ -55,7 +55,9 @@ type Checkpoint struct {
 // Chunk is an immutable part of the list, as it is stored and sent.
 type Chunk struct {
 	Number uint64
-	Data   []byte // not empty, unless InLog is set
+	// Data is the result of list.EncodeChunk, and empty only if InLog is set. The store
+	// does not check it: the Raw bytes of a list.Chunk are accepted, and fail only when they are read.
+	Data []byte
 	// InLog, if not nil, is the result of Store.Find for the chunk.
 	InLog *InLog
 	// Room reports that the memory between the length and the capacity of Data is unused. If the

@@ -1,19 +1,26 @@
 // Package storage stores the durable state of a process in a write-ahead log
 // and a bbolt database.
 //
-// # Usage
+// A process with one loop needs few of its names. The package's example and examples/minimal show them at work:
 //
-//	store, restored, err := storage.Open(options)  // returns the durable state
-//	batch.Add(record)                              // node loop, any number of times
-//	err = store.Commit(&batch)                     // disk goroutine: durable when nil
-//	covers := store.Covered()                      // node loop, when it freezes its state
-//	err = store.Checkpoint(storage.Checkpoint{...}) // background goroutine
-//	data, err := store.Chunk(n)                    // any goroutine, for peers
-//	err = store.Close(&last)                       // on shutdown
+//   - [Open], with [Options] and an [Identity], returns a [Store] and what it has [Restored];
+//   - [Restored.Acceptor], [Restored.Proposer] and [Restored.List] return the states of the cores;
+//   - [Store.CommitOutput] makes the output of the cores durable, and returns the messages that may leave;
+//   - a [Checkpointer] keeps the log bounded, and catches up from a peer;
+//   - [Store.Chunk] reads the older entries of the list, and [Store.Close] ends the store.
+//
+// A process that must not wait for the disk, such as package node, uses the calls below these:
+//
+//	batch.Add(record)                               // its loop, any number of times
+//	err = store.Commit(&batch)                      // a disk goroutine: durable when nil
+//	covers := store.Covered()                       // the loop, when it freezes its state
+//	err = store.Checkpoint(storage.Checkpoint{...}) // a background goroutine
+//
+// The other names are for images of state machines, retention, repairs, backups and inspection.
 //
 // Records (votes, promises, rounds, bindings, decisions) are appended to the log, many with one
-// fdatasync. A checkpoint periodically writes the resulting state and the list to the
-// database, and drops the log before it.
+// fdatasync. A checkpoint writes the resulting state and the list to the database. Open votes
+// stay in the log, and the list may refer to values there. The checkpoint drops the segments that neither needs.
 //
 // # Safety rules
 //
@@ -22,22 +29,25 @@
 //     the votes above its instance, even if the caller leaves them out.
 //   - Rule 7: a checkpoint is one transaction. The log before it is dropped only
 //     after the transaction is durable.
-//   - Rule 9: the first error of a write, a sync or the database is permanent. Every later call
-//     returns it, and nothing is retried. With Options.OnDamage, a read that meets a damaged
-//     chunk, image or checkpoint fails alone, with a [Damage], and the caller repairs the part.
+//   - Rule 9: the first failed write or sync of the log or the database ends the store, and is never
+//     retried. Later calls that use either return that error. A read that keeps failing ends the store, too.
+//     With Options.OnDamage, a read that meets a damaged chunk, image or checkpoint
+//     fails alone, with a [Damage], and the caller repairs the part.
 //   - Rule 10: a store has an [Identity]. A folder is formatted only on request, and
 //     never if it may hold stored data.
 //   - Rule 11: all data read back is checked. Damage is an [ErrCorrupt] that names the file.
 //   - Rule 14: a damaged log is opened only with Options.Salvage. The store of a voter then promises
 //     a ballot above all that it may have lost, and is Restored.Recovering until Checkpoint.Recovered.
+//     If blocks were only unreadable, a later start that can read them ends that, too.
 //
 // # Implementation
 //
 // docs/internals/storage.md describes the folder, the way to disk, the formats, and what Open does in each
 // case. Open is in open.go and format.go; restore.go combines checkpoint and log
 // into one state; state.go and database.go encode the database's content; checkpoint.go and
-// store.go hold the other operations of a store; inlog.go, references.go and logsize.go are about
-// values that stay in the log; sections.go reads parts of chunks; failure.go implements rule 9; damage.go and head.go replace damaged parts,
+// store.go hold the other operations of a store, and cores.go and checkpointer.go the helpers above them;
+// inlog.go, references.go and logsize.go are about values that stay in the log;
+// sections.go reads parts of chunks; failure.go implements rule 9; damage.go and head.go replace damaged parts,
 // salvage.go, unread.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
 // learned.go restores the decisions after the checkpoint, and output.go has how far a learner has printed;
 // folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks

@@ -27,10 +27,10 @@ var (
 	ErrLocked = errors.New("store is in use by another process")
 	// ErrDiskFull is returned when the disk or a quota is full.
 	ErrDiskFull = errors.New("disk is full")
-	// ErrTooLarge is returned when a batch exceeds MaxBatchBytes. The store is
-	// unchanged and remains usable.
+	// ErrTooLarge is returned when a batch exceeds MaxBatchBytes. The log is
+	// unchanged, and the store remains usable.
 	ErrTooLarge = wal.ErrTooLarge
-	// ErrClosed is returned by every call after Close.
+	// ErrClosed is returned after Close by the calls that use the log or the database. Others must not be made then.
 	ErrClosed = errors.New("store is closed")
 )
 

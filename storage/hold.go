@@ -3,7 +3,7 @@ package storage
 import "paxos/protocol"
 
 // Hold keeps an image, and the chunks after it, readable while newer images are written. It is
-// not durable: a restart releases it.
+// not durable: a restart releases it. After FreeSpares, a store without an image deletes trimmed chunks even if they are held.
 type Hold struct {
 	store    *Store
 	image    Image

@@ -23,8 +23,8 @@ import (
 //  2. There is no gap: all chunks from Kept on that the head needs are stored. If Kept is not 0,
 //     the newest image covers all chunks before it, or there is none and a decided trim has passed them.
 //  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Store.Shed).
-//  4. Only chunks below Kept, and pieces of images that are neither named nor being written, are
-//     deleted, unless a Hold keeps them.
+//  4. Only chunks below Kept or the highest Checkpoint.Floor, and pieces of images that are neither named
+//     nor being written, are deleted, unless a Hold keeps them.
 //
 // So deletion comes last and may take any number of transactions. The remains
 // after a crash are deleted later.

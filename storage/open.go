@@ -94,8 +94,9 @@ func (o Options) withDefaults() (Options, error) {
 }
 
 // Open opens the store in o.Dir, or formats it first if o.Init is set, and returns its durable
-// state. The folder is unchanged if the error matches ErrNotFormatted, ErrForeign, ErrLocked,
-// ErrCorrupt, ErrDiverged or fs.ErrPermission. docs/internals/storage.md lists all cases.
+// state. If the error matches ErrNotFormatted, ErrForeign, ErrLocked, ErrCorrupt, ErrDiverged or
+// fs.ErrPermission, Open has discarded no data, but it may have created the lock file or completed
+// the log from its journal. docs/internals/storage.md lists all cases.
 func Open(o Options) (*Store, Restored, error) {
 	o, err := o.withDefaults()
 	if err != nil {

@@ -85,7 +85,7 @@ func (s *Store) pinned(first uint64) uint64 {
 }
 
 // PinAnswer is the answer of a running process to a connection to its inspect socket: one line of
-// JSON. The pin is held until the connection is closed.
+// JSON. The pin is held until the connection is closed, or until it blocks a transaction or keeps too much space.
 type PinAnswer struct {
 	Version int               `json:"version"` // PinVersion
 	Process int               `json:"pid"`

@@ -103,7 +103,7 @@ func (s *Saved) Covers() Position { return s.store.last.Covers }
 func (s *Saved) LastReference() (Position, error) { return s.store.lastReference() }
 
 // Votes returns the votes in the checkpoint above Applied, in ascending order.
-// The log may hold more.
+// Only a store of format 1 has any: later formats keep all votes in the log.
 func (s *Saved) Votes() []protocol.Vote { return s.restored.Votes }
 
 // Pins returns the bindings in the checkpoint, ascending by acceptor. The log may hold more.

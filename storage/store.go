@@ -15,9 +15,9 @@ import (
 	"paxos/wal"
 )
 
-// Store is an open store. One goroutine may call Commit, another one Checkpoint
-// and PutChunks, and a third one may use an ImageWriter. All other methods except
-// Close are safe for concurrent use.
+// Store is an open store. One goroutine may call Commit, another one Checkpoint, PutChunks,
+// ReleaseSpace and ReadAgain, and a third one may use an ImageWriter. Each Save method is for one
+// goroutine at a time. All other methods except Close are safe for concurrent use.
 type Store struct {
 	dir      string
 	dbPath   string
@@ -79,9 +79,9 @@ type Store struct {
 // Identity returns the identity of the store.
 func (s *Store) Identity() Identity { return s.identity }
 
-// Commit makes a batch durable with one fdatasync (rule 1). After ErrTooLarge the
-// log is unchanged, and the store is usable. Any other error is permanent (rule 9),
-// and the batch may or may not be on disk.
+// Commit makes a batch durable with one fdatasync (rule 1), or a few more once in many
+// elections. After ErrTooLarge the log is unchanged, and the store is usable. Any other error is
+// permanent (rule 9), and the batch may or may not be on disk.
 func (s *Store) Commit(b *Batch) error {
 	if err := s.firstErr.get(); err != nil {
 		return err

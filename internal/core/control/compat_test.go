@@ -2,7 +2,10 @@ package control
 
 import (
 	"math"
+	"os"
 	"reflect"
+	"regexp"
+	"strings"
 	"testing"
 
 	"paxos/internal/base/crc"
@@ -93,6 +96,22 @@ func TestTheLatestVersionHasAnEncodingForEachHold(t *testing.T) {
 		r := version.Report{Runs: version.Latest, Hold: hold}
 		if got := decodeReport(encodeReport(r)); got != r {
 			t.Errorf("%+v arrives as %+v", r, got)
+		}
+	}
+}
+
+func TestPackageProtocolListsEveryMessage(t *testing.T) {
+	source, err := os.ReadFile("compat.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	encoders := regexp.MustCompile(`(\w+)\) Encode\(\)`).FindAllSubmatch(source, -1)
+	if len(encoders) != 15 {
+		t.Errorf("there are %d messages, but protocol/doc.go says fifteen", len(encoders))
+	}
+	for _, e := range encoders {
+		if !strings.Contains(protocol.DocSource, "//\t"+string(e[1])+" ") {
+			t.Errorf("protocol/doc.go does not list %s", e[1])
 		}
 	}
 }
