@@ -3,7 +3,6 @@ package storage
 import (
 	"fmt"
 
-	"paxos/internal/base/crc"
 	"paxos/internal/core/fetch"
 	"paxos/learner"
 	"paxos/list"
@@ -17,7 +16,9 @@ type Checkpointer struct {
 	store *Store
 	list  *list.State
 	pins  *protocol.StoreBindings
-	heads fetch.HeadCache
+
+	heads fetch.HeadCache // for peers
+	parts fetch.PartCache
 
 	fetcher  *fetch.Fetcher
 	fetching bool
@@ -78,22 +79,25 @@ func (c *Checkpointer) Step(now protocol.Time, from protocol.Sender, m protocol.
 
 // serve sends a part of the last checkpoint, or an empty Piece if the store lacks it.
 func (c *Checkpointer) serve(now protocol.Time, to protocol.Peer, m *protocol.Fetch, out *protocol.Output) {
-	var data []byte
-	var err error
-	number := m.Number
-	switch m.Kind {
-	case protocol.BlobHead:
-		number, data, err = c.heads.Get(c.store.Head, number, now)
-	case protocol.BlobChunk:
-		data, err = c.store.Chunk(number)
-	}
+	b, err := c.blob(now, m)
 	if err != nil {
 		out.Fail(fmt.Errorf("serve a checkpoint to %s %s: %w", to.Role, to.ID, err))
 		return
 	}
-	for _, piece := range fetch.Pieces(m.Kind, number, data, crc.Of(data), m, pieceBytes, answerBytes) {
+	for _, piece := range fetch.Pieces(m.Kind, b.Number, b.Data, b.Sum, m, pieceBytes, answerBytes) {
 		out.SendTo(to, piece)
 	}
+}
+
+func (c *Checkpointer) blob(now protocol.Time, m *protocol.Fetch) (fetch.Offer, error) {
+	switch m.Kind {
+	case protocol.BlobChunk:
+		return c.parts.Get(m, func() ([]byte, error) { return c.store.Chunk(m.Number) })
+	case protocol.BlobHead:
+		number, data, err := c.heads.Get(c.store.Head, m.Number, now)
+		return fetch.NewOffer(m.Kind, number, data), err
+	}
+	return fetch.NewOffer(m.Kind, m.Number, nil), nil // there are no images
 }
 
 // CatchUp fetches a peer's checkpoint if l is Behind, and repeats a transfer that has failed. Call it

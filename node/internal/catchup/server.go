@@ -41,7 +41,7 @@ type Server struct {
 	cfg      Config
 	requests chan Request
 	heads    fetch.HeadCache
-	parts    partCache
+	parts    fetch.PartCache
 	holds    holds
 	answered atomic.Uint64 // requests for parts of checkpoints
 	dropped  atomic.Uint64 // requests
@@ -150,25 +150,25 @@ func (s *Server) pieces(out *protocol.Output, r Request) (bytes int, err error) 
 	s.hold(r)
 	b, err := s.blob(r.Fetch)
 	if storage.IsDamage(err) { // answered as missing: the peer asks another one, or again after the repair
-		b = blob{number: r.Fetch.Number}
+		b = fetch.NewOffer(r.Fetch.Kind, r.Fetch.Number, nil)
 	} else if err != nil {
 		return 0, err
 	}
-	for _, p := range fetch.Pieces(r.Fetch.Kind, b.number, b.data, b.sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
+	for _, p := range fetch.Pieces(r.Fetch.Kind, b.Number, b.Data, b.Sum, r.Fetch, s.cfg.PieceBytes, s.cfg.WindowBytes) {
 		out.SendTo(r.From.Peer, p)
 	}
-	return len(b.data), nil
+	return len(b.Data), nil
 }
 
-func (s *Server) blob(f *protocol.Fetch) (blob, error) {
+func (s *Server) blob(f *protocol.Fetch) (fetch.Offer, error) {
 	switch f.Kind {
 	case protocol.BlobChunk:
-		return s.parts.get(f, func() ([]byte, error) { return s.cfg.Store.Chunk(f.Number) })
+		return s.parts.Get(f, func() ([]byte, error) { return s.cfg.Store.Chunk(f.Number) })
 	case protocol.BlobImagePiece:
-		return s.parts.get(f, func() ([]byte, error) { return s.cfg.Store.ImagePiece(pieceOf(f.Number)) })
+		return s.parts.Get(f, func() ([]byte, error) { return s.cfg.Store.ImagePiece(pieceOf(f.Number)) })
 	}
 	number, data, err := s.heads.Get(s.newestHead, f.Number, s.cfg.Now())
-	return newBlob(f.Kind, number, data), err
+	return fetch.NewOffer(f.Kind, number, data), err
 }
 
 // newestHead returns the newest head in the form that peers receive, with the trailer.
