@@ -11,7 +11,8 @@ import (
 
 // Checkpointer writes the checkpoints of a list, serves them to the Checkpointers of its peers, and
 // installs theirs. It is for a process with one loop: its methods wait for the disk, and are
-// not safe for concurrent use. Package node does the same in the background.
+// not safe for concurrent use. Package node does the same in the background. It also ends the recovery
+// of a salvaged store, which a Checkpointer does not: leave Options.Salvage unset.
 type Checkpointer struct {
 	store *Store
 	list  *list.State
@@ -104,7 +105,8 @@ func (c *Checkpointer) blob(now protocol.Time, m *protocol.Fetch) (fetch.Offer, 
 // in every turn and at least every 10 ms, after out.Decided was applied and cleared.
 //
 // If installed is true, the peer's checkpoint is durable here, and the list has its state. The caller
-// then passes the list's instance to Learner.Advance and Proposer.Applied, and continues as after Write.
+// then passes the list's instance to Learner.Advance and Proposer.Applied, and continues as after Write. If
+// the members can change, it first passes the list's voters to Configure of both.
 func (c *Checkpointer) CatchUp(now protocol.Time, l *learner.Learner, out *protocol.Output) (installed bool, err error) {
 	if peer, _, behind := l.Behind(); behind && !c.fetching && now >= c.retryAt {
 		c.fetching = true
@@ -115,6 +117,7 @@ func (c *Checkpointer) CatchUp(now protocol.Time, l *learner.Learner, out *proto
 	}
 	if err := c.receive(now, out); err != nil {
 		peer := c.fetcher.Peer()
+		c.endTransfer(now, l) // or it would count as complete without the rejected part
 		return false, fmt.Errorf("fetch the checkpoint of %s %s: %w", peer.Role, peer.ID, err)
 	}
 	if c.fetched != nil {
@@ -127,13 +130,17 @@ func (c *Checkpointer) CatchUp(now protocol.Time, l *learner.Learner, out *proto
 		err = c.install()
 	}
 	if complete || overtaken || c.fetcher.Failed() != nil {
-		l.Expect(0)
-		c.fetcher.Cancel()
-		c.fetching = false
-		c.fetched = nil
-		c.retryAt = now.Add(fetch.Pause)
+		c.endTransfer(now, l)
 	}
 	return complete && err == nil, err
+}
+
+func (c *Checkpointer) endTransfer(now protocol.Time, l *learner.Learner) {
+	l.Expect(0)
+	c.fetcher.Cancel()
+	c.fetching = false
+	c.fetched = nil
+	c.retryAt = now.Add(fetch.Pause)
 }
 
 // receive takes the head and the chunks that have arrived, and checks them (rule 11).

@@ -154,8 +154,10 @@ func TestAListThatCouldNotBeWrittenStaysInMemory(t *testing.T) {
 func TestACatchUpOverALossyNetworkKeepsTheOwnPromiseAndLaterVotes(t *testing.T) {
 	for seed := range uint64(10) {
 		x, random := newTransfer(t), rand.New(rand.NewPCG(seed, 0))
-		_, err := x.behind.Checkpointer.store.CommitOutput(&protocol.Output{Records: []protocol.Record{vote(7, 6), vote(5, 21)}})
-		must(t, err)
+		for _, rec := range []protocol.Record{vote(7, 6), vote(5, 21)} { // the replay will begin between them
+			_, err := x.behind.Checkpointer.store.CommitOutput(&protocol.Output{Records: []protocol.Record{rec}})
+			must(t, err)
+		}
 		x.deliver = func(protocol.Message) bool { return random.IntN(4) > 0 }
 		if r := x.complete(t); r.Promised != ballot(7) || len(r.Votes) != 1 || r.Votes[0].Instance != 21 {
 			t.Errorf("seed %d: restored %s", seed, show(r))
@@ -233,9 +235,11 @@ func TestAPeersInvalidPartIsNotStored(t *testing.T) {
 	} {
 		x := newTransfer(t)
 		must(t, spoil(x.peer.Checkpointer.store))
-		installed, err := x.run()
-		if stored, _ := x.behind.Checkpointer.store.Chunk(3); installed || stored != nil || !errors.Is(err, list.ErrCorrupt) {
-			t.Errorf("%s: installed %t, stored %q, %v", name, installed, stored, err)
+		for attempt := range 2 { // the caller may go on after the error
+			installed, err := x.run()
+			if stored, _ := x.behind.Checkpointer.store.Chunk(3); installed || stored != nil || !errors.Is(err, list.ErrCorrupt) {
+				t.Errorf("%s, attempt %d: installed %t, stored %q, %v", name, attempt, installed, stored, err)
+			}
 		}
 	}
 }
