@@ -18,6 +18,9 @@ type Checkpointer struct {
 	list  *list.State
 	pins  *protocol.StoreBindings
 
+	applied protocol.Instance // of the last checkpoint
+	segment uint64            // the end of the log at that checkpoint
+
 	heads fetch.HeadCache // for peers
 	parts fetch.PartCache
 
@@ -36,7 +39,24 @@ const (
 // NewCheckpointer returns a Checkpointer for the list that was restored from s, which
 // must not be SessionsOnly. pins is the table that the cores of the process share.
 func NewCheckpointer(s *Store, l *list.State, pins *protocol.StoreBindings) *Checkpointer {
-	return &Checkpointer{store: s, list: l, pins: pins, fetcher: fetch.NewFetcher(fetch.FetcherConfig{Window: answerBytes})}
+	s.databaseMu.Lock()
+	defer s.databaseMu.Unlock()
+	return &Checkpointer{
+		store: s, list: l, pins: pins, applied: s.last.Applied, segment: s.last.Covers.Segment,
+		fetcher: fetch.NewFetcher(fetch.FetcherConfig{Window: answerBytes}),
+	}
+}
+
+// A checkpoint is due after so many instances, whose votes take 6 MiB at most, or so many segments of the log.
+const (
+	dueInstances = 100
+	dueSegments  = 4
+)
+
+// Due reports whether it is time for Write: long before an acceptor with the default limits stops voting, and
+// when the log has grown without a decision, because each new leader has the open instances voted again (rule 8).
+func (c *Checkpointer) Due() bool {
+	return c.list.Applied() >= c.applied+dueInstances || c.store.Covered().Segment >= c.segment+dueSegments
 }
 
 // Write makes the list durable, and drops the log that it replaces. Only when it has returned
@@ -55,8 +75,11 @@ func (c *Checkpointer) write(l *list.State) error {
 	for _, closed := range c.list.TakeClosed() {
 		chunks = append(chunks, NewChunk(closed.Number, list.EncodeChunk(nil, closed.Raw), closed.Raw))
 	}
+	covers := c.store.Covered()
+	c.applied = l.Applied()
+	c.segment = covers.Segment
 	return c.store.Checkpoint(Checkpoint{
-		Covers:     c.store.Covered(),
+		Covers:     covers,
 		Pins:       c.pins.List(),
 		Applied:    l.Applied(),
 		Head:       l.AppendHead(nil),

@@ -142,6 +142,30 @@ func TestAWrittenListLeavesMemoryAndSurvivesAPowerCut(t *testing.T) {
 	}
 }
 
+func TestACheckpointIsDueAfterDecisionsOrRepeatedVotes(t *testing.T) {
+	r := newReplica(t, 1)
+	for last := protocol.Instance(dueInstances); last <= 2*dueInstances; last += dueInstances {
+		r.grow(last - 1)
+		early := r.Due()
+		if r.grow(last); early || !r.Due() {
+			t.Fatalf("instance %d: due before it: %t, at it: %t", last, early, r.Due())
+		}
+		must(t, r.Write())
+	}
+	store, writes := r.Checkpointer.store, 0
+	for round := range uint64(1000) { // elections, without a new decision
+		_, err := store.CommitOutput(&protocol.Output{Records: []protocol.Record{vote(round+1, 2*dueInstances+1)}})
+		if must(t, err); r.Due() {
+			must(t, r.Write())
+			writes++
+		}
+	}
+	segments := store.Covered().Segment
+	if kept := segments - store.last.Covers.Segment; writes == 0 || uint64(writes) > segments/dueSegments || kept > dueSegments+1 {
+		t.Errorf("%d checkpoints for %d segments, of which %d are kept", writes, segments, kept)
+	}
+}
+
 func TestAListThatCouldNotBeWrittenStaysInMemory(t *testing.T) {
 	r := newReplica(t, 1)
 	r.grow(10)

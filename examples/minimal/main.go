@@ -23,11 +23,10 @@ import (
 )
 
 const (
-	cluster         = 1       // this number is in every datagram and store
-	checkpointEvery = 100     // instances of up to 8 KiB; without checkpoints, an acceptor stops voting at 32 MiB
-	cacheBytes      = 1 << 20 // of decisions, for peers that have missed some; the default keeps none
-	maxLine         = 8000    // bytes with the line break, so that a line fits one value
-	tick            = 5 * time.Millisecond
+	cluster    = 1       // this number is in every datagram and store
+	cacheBytes = 1 << 20 // of decisions, for peers that have missed some; the default keeps none
+	maxLine    = 8000    // bytes with the line break, so that a line fits one value
+	tick       = 5 * time.Millisecond
 )
 
 var peers = []protocol.Peer{{Role: protocol.RoleServer, ID: 1}, {Role: protocol.RoleServer, ID: 2}, {Role: protocol.RoleServer, ID: 3}}
@@ -189,13 +188,13 @@ func (n *node) commitAndSend() {
 	}
 }
 
-// checkpoint keeps the log and the votes bounded (rule 8). Votes are erased
-// only when a durable checkpoint has the list that they have decided (rule 7).
+// checkpoint keeps the log bounded, and the acceptor from running out of room for votes (rule 8).
+// Votes are erased only when a durable checkpoint has the list that they have decided (rule 7).
 func (n *node) checkpoint() {
-	if applied := n.list.Applied(); applied >= n.acceptor.TrimPoint()+checkpointEvery {
+	if n.checkpoints.Due() {
 		check(n.checkpoints.Write())
-		n.acceptor.Trim(applied)
-		n.learner.Checkpointed(applied)
+		n.acceptor.Trim(n.list.Applied())
+		n.learner.Checkpointed(n.list.Applied())
 	}
 }
 
