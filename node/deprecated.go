@@ -66,9 +66,12 @@ type Frozen struct {
 	inner      machine.Frozen
 }
 
-func wrapFrozen(f *machine.Frozen) *Frozen {
+func (m *Machine) wrap(f *machine.Frozen) *Frozen {
 	if f == nil {
 		return nil
+	}
+	if m.Acceptor != nil { // the caller may have a store that does not keep the votes by itself
+		f.Checkpoint.Votes = m.Acceptor.VotesAbove(f.Checkpoint.Applied)
 	}
 	return &Frozen{Checkpoint: f.Checkpoint, inner: *f}
 }
@@ -79,14 +82,14 @@ func (f *Frozen) unwrap() *machine.Frozen {
 }
 
 // Freeze returns a view of the current state. covers is the end of the durable part of the log.
-func (m *Machine) Freeze(covers storage.Position) *Frozen { return wrapFrozen(m.inner.Freeze(covers)) }
+func (m *Machine) Freeze(covers storage.Position) *Frozen { return m.wrap(m.inner.Freeze(covers)) }
 
 // Checkpointed must be called when f is durable.
 func (m *Machine) Checkpointed(f *Frozen) { m.inner.Checkpointed(f.unwrap()) }
 
 // TakeInstall returns the checkpoint that installs a fetched head, or nil until all of its chunks have been taken.
 func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Frozen {
-	return wrapFrozen(m.inner.TakeInstall(now, covers))
+	return m.wrap(m.inner.TakeInstall(now, covers))
 }
 
 // Installed must be called when f, returned by TakeInstall, is durable.

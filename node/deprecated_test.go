@@ -41,3 +41,13 @@ func TestAMachineOfTheReleasedAPIAppliesAndCheckpoints(t *testing.T) {
 		t.Errorf("the votes are deleted up to %d, want 1", trim)
 	}
 }
+
+func TestACheckpointOfTheReleasedAPIHasTheVotes(t *testing.T) {
+	m := newTestMachine(t)
+	ballot := protocol.Ballot{Round: 1, Proposer: 1}
+	m.Acceptor.Step(1, protocol.Sender{}, &protocol.Heartbeat{Ballot: ballot, Pins: m.Acceptor.Pins()}, new(protocol.Output))
+	m.Acceptor.Step(1, protocol.Sender{}, &protocol.Accept{Ballot: ballot, Instance: 1}, new(protocol.Output))
+	if c := m.Freeze(storage.Position{}).Checkpoint; len(c.Votes) != 1 || c.Promised != ballot {
+		t.Errorf("votes %v, promise %s", c.Votes, c.Promised)
+	}
+}

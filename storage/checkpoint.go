@@ -16,7 +16,7 @@ import (
 // Invariant: a checkpoint erases no committed promise or round, and no committed vote above
 // Applied (rules 2, 3 and 7). The store keeps these itself, so the caller may leave them out.
 type Checkpoint struct {
-	// Covers is the result of Store.Covered when the state was frozen. The state reflects all
+	// Covers is the result of Store.Covered when the state was frozen. Pins reflects all
 	// records before it, and possibly later ones.
 	Covers Position
 	// Promised and Round are raised to the highest that the store has.
@@ -70,7 +70,8 @@ type Chunk struct {
 // Checkpoint makes c durable in one transaction of the database; large numbers of chunks are
 // written in earlier ones. It then drops the log that c covers and prepares the next
 // segment. Commit may run concurrently. An error is permanent (rule 9). Checkpoint panics if
-// c.Covers, c.Applied or c.ChunkCount is behind the last checkpoint, or if c.Pins contradicts it.
+// c.Covers, c.Applied or c.ChunkCount is behind the last checkpoint, if c.Pins contradicts
+// it, or if c.Covers is beyond the durable log.
 func (s *Store) Checkpoint(c Checkpoint) error {
 	if err := s.checkpoint(c); err != nil || c.Image == nil {
 		return err

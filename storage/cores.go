@@ -14,8 +14,8 @@ func (r Restored) Acceptor() acceptor.Restored {
 	return acceptor.Restored{
 		Promised:   r.Promised,
 		Votes:      r.Votes,
-		Trim:       r.Applied, // decisions that are only in the log do not replace votes (rule 7)
-		Pins:       r.Pins,
+		Trim:       r.Applied,                                // decisions that are only in the log do not replace votes (rule 7)
+		Pins:       protocol.NewStoreBindings(r.Pins).List(), // those of removed members may exceed the acceptor's table
 		Recovering: r.Recovering,
 	}
 }
@@ -25,8 +25,8 @@ func (r Restored) Proposer() proposer.Restored {
 	return proposer.Restored{Round: r.Round, Pins: r.Pins, Applied: r.Applied}
 }
 
-// List returns the list at r.Applied, which is empty if the store has no head. The
-// caller may apply r.Learned to it, or learn these decisions again from its peers.
+// List returns the list at r.Applied, which is empty if the store has no head.
+// The cores start at that instance, too, and learn the later decisions again.
 func (r Restored) List(o list.Options) (*list.State, error) {
 	l := list.New(o)
 	if r.Head != nil {
@@ -51,17 +51,7 @@ func (s *Store) CommitOutput(out *protocol.Output) ([]protocol.Send, error) {
 	if out.Fatal != nil {
 		return nil, out.Fatal
 	}
-	var b Batch
-	for _, rec := range out.Records {
-		if full := int64(b.Bytes()) >= s.MaxBatchBytes()/2; full { // the other half is for the last record
-			if err := s.Commit(&b); err != nil {
-				return nil, err
-			}
-			b.Reset()
-		}
-		b.Add(rec)
-	}
-	if err := s.Commit(&b); err != nil {
+	if err := s.commitAll(out.Records); err != nil {
 		return nil, err
 	}
 	held := out.TakeHeld()

@@ -23,6 +23,17 @@ func TestTheCoresGetAllOfTheirRestoredState(t *testing.T) {
 	}
 }
 
+// The checkpoint may have the bindings of members that were removed after it, and the log those of their successors.
+func TestAnAcceptorStartsWithMoreBindingsThanItKeeps(t *testing.T) {
+	var r Restored
+	for id := range protocol.NodeID(protocol.MaxAcceptors + 1) {
+		r.Pins = append(r.Pins, binding(id+1).Pin)
+	}
+	self := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleServer, ID: 1}, Store: r.Pins[0].Store}
+	_, err := acceptor.New(acceptor.Config{Self: self}, r.Acceptor())
+	must(t, err)
+}
+
 func TestARestoredListIsAtTheInstanceOfItsCheckpoint(t *testing.T) {
 	head := list.New(list.Options{}).AppendHead(nil)
 	for name, c := range map[string]struct {

@@ -9,7 +9,7 @@
 //   - a [Checkpointer] keeps the log bounded, and catches up from a peer;
 //   - [Store.Chunk] reads the older entries of the list, and [Store.Close] ends the store.
 //
-// A process that must not wait for the disk, such as package node, uses the calls below these:
+// A process that must not wait for the disk, such as package node, uses these lower-level calls:
 //
 //	batch.Add(record)                               // its loop, any number of times
 //	err = store.Commit(&batch)                      // a disk goroutine: durable when nil

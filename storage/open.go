@@ -220,28 +220,19 @@ func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 	s.votes.at = make(map[protocol.Instance]votePosition)
 	s.votes.end = s.log.End()
 	s.votes.highest = highest{promise: r.Promised, round: r.Round}
-	var b Batch
+	var again []protocol.Record
 	for _, v := range restored {
 		if at, found := r.valuePositions[v.Instance]; found {
 			s.votes.at[v.Instance] = votePosition{ballot: v.Ballot, value: v.Value, sum: crc.Of(v.Value), at: at, from: s.last.Covers}
 			continue
 		}
-		if full := b.Len() > 0 && int64(b.Bytes()+len(v.Value)+recordBytes) > s.MaxBatchBytes(); full {
-			if err := s.Commit(&b); err != nil {
-				return err
-			}
-			b.Reset()
-		}
-		b.Add(&protocol.Voted{Vote: v})
+		again = append(again, &protocol.Voted{Vote: v})
 	}
-	if b.Len() == 0 {
+	if len(again) == 0 {
 		return nil
 	}
-	return s.Commit(&b)
+	return s.commitAll(again)
 }
-
-// recordBytes is an upper bound for the size of a vote in the log without its value.
-const recordBytes = 64
 
 // readDatabase opens the database and reads the checkpoint.
 //

@@ -107,6 +107,33 @@ func (s *Store) Commit(b *Batch) error {
 	return nil
 }
 
+// commitAll commits records in order, in as many batches as they need.
+func (s *Store) commitAll(records []protocol.Record) error {
+	var b Batch
+	for _, rec := range records {
+		if full := b.Len() > 0 && int64(b.Bytes()+recordBytes(rec)) > s.MaxBatchBytes(); full {
+			if err := s.Commit(&b); err != nil {
+				return err
+			}
+			b.Reset()
+		}
+		b.Add(rec)
+	}
+	return s.Commit(&b)
+}
+
+// recordBytes returns an upper bound for the size of a record in the log.
+func recordBytes(rec protocol.Record) int {
+	const overhead = 64
+	switch rec := rec.(type) {
+	case *protocol.Voted:
+		return overhead + len(rec.Vote.Value)
+	case *protocol.Learned:
+		return overhead + len(rec.Decision.Value)
+	}
+	return overhead
+}
+
 // MaxBatchBytes returns the limit for Batch.Bytes.
 func (s *Store) MaxBatchBytes() int64 { return s.log.MaxBatchBytes() }
 

@@ -44,23 +44,21 @@ func TestAVoteIsAPromise(t *testing.T) {
 }
 
 func TestACheckpointKeepsWhatItsCallerLeavesOut(t *testing.T) {
-	for name, restart := range map[string]bool{"committed": false, "replayed": true} {
-		t.Run(name, func(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		// Up to instance 2, the log stays for the last vote. From 3 on, only the checkpoint has the promise and the round.
+		for applied := range protocol.Instance(5) {
 			w := opened1(t)
 			must(t, w.commit(vote(5, 1), vote(5, 3)))
 			must(t, w.commit(&protocol.Promised{Ballot: ballot(7)}, &protocol.Round{Round: 9}))
-			must(t, w.commit(&protocol.Round{Round: 8}))
+			must(t, w.commit(&protocol.Promised{Ballot: ballot(6)}, &protocol.Round{Round: 8}))
 			if restart {
 				reopened(t, w)
 			}
-			// The first two keep the log for the vote. The last two must have the promise and the round themselves.
-			for applied := protocol.Instance(1); applied <= 4; applied++ {
-				must(t, w.save(Checkpoint{Covers: w.store.Covered(), Applied: applied, Head: []byte("head")}))
-				if restart || applied != 3 {
-					must(t, w.matchReference(reopened(t, w)))
-				}
+			must(t, w.save(Checkpoint{Covers: w.store.Covered(), Applied: applied, Head: []byte("head")}))
+			if err := w.matchReference(reopened(t, w)); err != nil {
+				t.Errorf("instance %d, after a restart: %t: %v", applied, restart, err)
 			}
-		})
+		}
 	}
 }
 

@@ -75,7 +75,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	}
 }
 
-// recordRound records the highest round, which a checkpoint must keep when it replaces the log (rule 3).
+// recordRound records the highest round, for durableState.
 func (m *Machine) recordRound() {
 	for _, rec := range m.out.Records {
 		if rec, ok := rec.(*protocol.Round); ok {

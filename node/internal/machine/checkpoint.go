@@ -94,7 +94,8 @@ func (m *Machine) chunkCount(length uint64) uint64 {
 }
 
 // durableState returns the parts of a checkpoint other than the list.
-// They must outlive the records that the checkpoint replaces (rules 2, 3 and 10).
+// The bindings must outlive the records that the checkpoint replaces (rule 10). The store keeps the
+// promise and the round by itself, but a caller of the deprecated node.Machine may have another store.
 func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 	c := storage.Checkpoint{Covers: covers, Round: m.Round, Pins: m.Pins.List()}
 	if m.Acceptor != nil {
