@@ -34,7 +34,7 @@ func Example() {
 		p.Step(now, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleAcceptor, ID: id}, Store: protocol.StoreID(id)}, m, &out)
 	}
 
-	for now, proposed := protocol.Time(0), 0; proposed < 3; now = now.Add(time.Millisecond) {
+	for now, proposed := protocol.Time(0), 0; proposed < 3 && now.Sub(0) < time.Second; now = now.Add(time.Millisecond) {
 		p.Tick(now, &out)
 		p.Flush(now, &out)
 		// A real process syncs out.Records before it releases the held messages: see storage.Store.CommitOutput.

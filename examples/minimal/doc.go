@@ -1,9 +1,10 @@
 // Command minimal is a durable Multi-Paxos node in 200 lines of code. It connects the packages acceptor,
 // proposer, learner, storage and wal over UDP. Run it in three terminals, and type lines into any of them:
 //
-//	go run ./examples/minimal -id 1
-//	go run ./examples/minimal -id 2
-//	go run ./examples/minimal -id 3
+//	go build -o bin/minimal ./examples/minimal
+//	bin/minimal -id 1
+//	bin/minimal -id 2
+//	bin/minimal -id 3
 //
 // All nodes print the same lines in the same order, as long as two of them run. A line that any node has
 // printed survives kill -9 of all three. Each start prints the list from its beginning. To begin

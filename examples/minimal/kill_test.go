@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -24,6 +25,8 @@ import (
 
 var must = ensure.NoError
 
+const patience = time.Minute
+
 // envNode makes the test binary run as a node.
 const envNode = "MINIMAL_TEST_NODE"
 
@@ -37,6 +40,9 @@ func TestMain(m *testing.M) {
 // freePort returns a value for -port.
 func freePort(t *testing.T) int {
 	chosen, err := ports.Choose(1, func(port int) (io.Closer, error) {
+		if port%4 != 0 { // only this port is reserved, so the ranges of two tests must not overlap
+			return nil, errors.New("not the start of a range")
+		}
 		for _, p := range peers {
 			conn, err := net.ListenUDP("udp", (&node{port: port}).address(p))
 			if err != nil {
@@ -111,13 +117,14 @@ func (c *nodes) kill(indexes ...int) {
 	process.KillTogether(victims...)()
 }
 
-// send types lines into a node. They fit its queue and its pipe.
+// send types lines into a node. It waits if they do not fit its queue and its pipe.
 func (c *nodes) send(l *life, count int) {
 	var text bytes.Buffer
 	for range count {
 		fmt.Fprintln(&text, line(l.number, l.typed))
 		l.typed++
 	}
+	defer time.AfterFunc(patience, l.Kill).Stop() // a stalled node would block the write for ever
 	if _, err := l.Stdin.Write(text.Bytes()); err != nil {
 		c.t.Fatal(err, l.LogTail())
 	}
@@ -125,7 +132,7 @@ func (c *nodes) send(l *life, count int) {
 
 func (c *nodes) wait(what string, holds func() bool) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
 	defer cancel()
 	must(c.t, c.set.Wait(ctx, what, func() (bool, error) { return holds(), nil }))
 }

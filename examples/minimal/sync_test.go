@@ -75,10 +75,8 @@ func (l leader) receives(typ protocol.MessageType, within time.Duration) bool {
 }
 
 func TestNoPromiseOrAcceptedLeavesBeforeTheSync(t *testing.T) {
-	const patience = time.Minute
 	fs := &gatedFS{FS: vfs.OS{}, waiting: make(chan struct{}), proceed: make(chan bool)}
 	n := open(peers[0], freePort(t), storage.Options{Dir: t.TempDir(), FS: fs})
-	defer n.conn.Close()
 	conn, err := net.ListenUDP("udp", n.address(peers[1]))
 	must(t, err)
 	defer conn.Close()
@@ -127,5 +125,6 @@ func TestNoPromiseOrAcceptedLeavesBeforeTheSync(t *testing.T) {
 	hold(&protocol.Prepare{Ballot: ballot(3), From: 1, Pins: pins})
 	fs.proceed <- false
 	<-ended
+	must(t, n.conn.Close()) // not earlier: a running node would end the process
 	must(t, n.store.Close(nil))
 }
