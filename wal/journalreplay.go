@@ -42,7 +42,7 @@ func CheckJournal(fsys vfs.FS, dir string) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	return Check(start.options(fsys, dir), start.From, func(Position, uint8, []byte) error { return nil })
+	return Check(start.options(fsys, dir), start.From, nil)
 }
 
 // readJournal returns the names of the files for a journal's linked logs and, if there are any, its start.

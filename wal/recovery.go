@@ -13,8 +13,19 @@ import (
 const PayloadAt = frameHeaderBytes
 
 // Replay is called for every record in commit order. at is the record's position. payload
-// is valid only during the call.
+// is valid only during the call. With a nil Replay, the records are validated and skipped.
 type Replay func(at Position, typ uint8, payload []byte) error
+
+// record passes one record to r, unless r is nil.
+func (r Replay) record(at Position, typ uint8, payload []byte) error {
+	if r == nil {
+		return nil
+	}
+	if err := r(at, typ, payload); err != nil {
+		return fmt.Errorf("wal: replay the record at %v: %w", at, err)
+	}
+	return nil
+}
 
 // Report describes what Open found.
 type Report struct {
@@ -250,9 +261,8 @@ func (rc *recovery) replayBatch(b batch) error {
 		if !f.valid() {
 			return cmp.Or(f.damage, corrupt(rc.reader.path, off, "read twice, and different the second time: %s", f.fault))
 		}
-		at := Position{rc.reader.id, off}
-		if err := rc.replay(at, f.typ, f.payload); err != nil {
-			return fmt.Errorf("wal: replay the record at %v: %w", at, err)
+		if err := rc.replay.record(Position{rc.reader.id, off}, f.typ, f.payload); err != nil {
+			return err
 		}
 		off += f.bytes
 	}

@@ -3,7 +3,6 @@ package wal
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 
 	"paxos/internal/folder/diskread"
@@ -119,10 +118,7 @@ func replayIntact(o Options, from Position, replay Replay) (unread, err error) {
 		if f.Kind != KindRecord && f.Kind != KindTorn {
 			return nil
 		}
-		if err := replay(f.At, f.Type, f.Payload); err != nil {
-			return fmt.Errorf("wal: replay the record at %v: %w", f.At, err)
-		}
-		return nil
+		return replay.record(f.At, f.Type, f.Payload)
 	}}
 	err = in.run()
 	return in.unread, err
