@@ -3,8 +3,8 @@ package wal
 import "fmt"
 
 // Position is a position in the log. Positions are ordered like the records and
-// remain valid permanently, because segment numbers are never reused. The zero
-// Position is the start of the log.
+// never change their meaning, because segment numbers are never reused. The zero
+// Position is the start of the first segment, even if that segment was dropped.
 type Position struct {
 	Segment uint64 // from 1
 	Offset  int64  // bytes from the start of the segment file

@@ -40,8 +40,16 @@ type Report struct {
 }
 
 // Open opens the log in o.Dir, or creates it, and replays the records after position from, which
-// is the zero Position or one returned by Commit or Open. It locks the folder and returns
-// vfs.ErrLocked if another process holds the lock.
+// is the zero Position or the end of a batch, as returned by Commit, End or Open. replay may be nil.
+// Open locks the folder and returns vfs.ErrLocked if another process holds the lock.
+//
+// Open discards the segments before the one of from, as [Log.DropBefore] does, unless
+// Options.KeepFrom keeps them. So from must be stored durably before the call. To read a
+// log without changing it, use [Check].
+//
+// The log does not record its front; the package's example shows how a caller keeps it. If the
+// segment of from was dropped, Open returns an ErrCorrupt, because it cannot tell a dropped segment
+// from a lost one. That includes the zero Position, once the first segment is gone.
 //
 // An incomplete last batch is taken for a torn write and cut, unless it is known to have been acknowledged.
 // For all other damage, Open returns an ErrCorrupt with file and offset and does not change the disk.

@@ -10,7 +10,8 @@ import (
 
 // Salvage opens a log that Open has refused as damaged. It replays every record after from whose own
 // checksum is valid, so any number of acknowledged records may be missing, and the log continues in a
-// new segment. It changes no existing segment: what is intact in them stays readable.
+// new segment. Like Open, it discards the segments before the one of from. It changes
+// no other segment: what is intact in them stays readable.
 //
 // Until the caller has stored End and passes it to Open, Open refuses the log for as long as the damage
 // lasts. If it ends, because a block can be read again, Open replays the records before and after it.

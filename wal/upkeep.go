@@ -85,9 +85,12 @@ func (l *Log) takeReady() *segment {
 	return s
 }
 
-// DropBefore drops all segments that end before p, which are kept as spare files or removed. The
-// caller must first store p durably and pass it to the next Open. DropBefore may run concurrently
-// with Commit. A p after the end of the log is refused; any other error is permanent.
+// DropBefore drops all segments before the one of p, which are kept as spare files or removed. It may
+// run concurrently with Commit. A p after the end of the log is refused; any other error is permanent.
+//
+// The log does not record p. The caller must first store it durably, and pass it or a later position to
+// the next [Open], which returns an ErrCorrupt for a position in a dropped segment. So p must be the end
+// of a batch: Open refuses the position of a record within one.
 func (l *Log) DropBefore(p Position) error {
 	l.filesMu.Lock()
 	defer l.filesMu.Unlock()
