@@ -7,8 +7,9 @@ import (
 )
 
 // Check reads and validates a log with the code of Open, but changes nothing and takes no lock.
-// It returns what Open would find, or the error that Open would return. Only FS, Dir, LogID,
-// Durable and OnGap of Options are used; a LogID of 0 accepts any log.
+// It returns what Open would find, or the damage that Open would report. Only FS, Dir, LogID,
+// Durable and OnGap of Options are used; a LogID of 0 accepts any log. Unlike Open, it fails if the folder
+// is missing, leaves Report.Cut at 0, and accepts a log that awaits its journal; see CheckUnlinked.
 //
 // If another process is writing to the log, data after the durable end known to that
 // process may appear torn or damaged.

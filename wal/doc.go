@@ -2,27 +2,27 @@
 // payload, which the package does not interpret. Records are committed in batches
 // and replayed in the same order.
 //
-// # Usage
+// Most programs need only these names, which the example shows together:
 //
-//	log, report, err := wal.Open(options, from, replay) // replays the existing records
-//	batch.Add(typ, payload)                             // any number of times
-//	end, err := log.Commit(&batch)                      // one fdatasync
-//	batch.Reset()
-//	...
-//	log.DropBefore(position)                            // records before it are not needed any more
-//	log.Close()
+//   - [Open] opens or creates a [Log] with [Options], and passes its records to a [Replay];
+//   - [Batch.Add] collects records, and [Log.Commit] makes them durable;
+//   - [Log.DropBefore] frees the space before a [Position], which the caller must store for the next Open;
+//   - [Log.Close] closes the log.
+//
+// # Usage
 //
 // When Commit returns nil, the batch is durable. After a crash, a batch is recovered
 // completely or not at all. For group commit, the caller builds a batch in one goroutine while
-// another one commits the previous batch.
+// another one commits the previous batch. [Batch.Reset] makes a committed batch usable again.
 //
 // The package starts no goroutines. Prepare and DropBefore do the slow file operations: they
 // create, rename and remove files. Call them from a separate goroutine to
-// keep this work out of Commit.
+// keep this work out of Commit. Call [Log.SyncEnd] there too, so that the loss of the last
+// batches is detected even after a power failure.
 //
-// The first error of a file operation is permanent (safety rule 9): every later call
-// returns it, and no sync is retried. Acknowledged batches are on disk. Fix the cause, then
-// open the log in a new process.
+// The first error of a file operation is permanent (safety rule 9): every later call that
+// would change a file returns it, and no sync is retried. Acknowledged batches are on disk.
+// Fix the cause, then open the log in a new process.
 //
 // # Implementation
 //
@@ -38,5 +38,5 @@
 //   - end.go: the record of where the acknowledged batches end;
 //   - salvage.go and resume.go: continuing a damaged log; unreadable.go: blocks that the disk cannot read;
 //   - journal.go, link.go and journalreplay.go: one fdatasync for many logs; journalkept.go: a journal with such blocks;
-//   - inspect.go: read-only iteration for tools.
+//   - check.go and inspect.go: read-only validation and iteration for tools.
 package wal

@@ -6,12 +6,13 @@ import (
 )
 
 var (
-	// ErrCorrupt matches every *CorruptError: the data on disk is not what was written.
+	// ErrCorrupt matches every *CorruptError: a file is damaged, unreadable, missing or from
+	// another log, or no batch ends at the position at which reading begins.
 	ErrCorrupt = errors.New("wal: corrupt")
 	// ErrTooLarge is returned when a record or a batch exceeds its limit. The log
 	// is unchanged and remains usable.
 	ErrTooLarge = errors.New("wal: too large")
-	// ErrClosed is returned by every call after Close.
+	// ErrClosed is returned after Close, by Close and by every call that would change a file.
 	ErrClosed = errors.New("wal: closed")
 )
 

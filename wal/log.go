@@ -40,10 +40,11 @@ type Options struct {
 	// keeps only the segments that are read.
 	KeepFrom uint64
 	// Durable, if not nil, returns a position up to which the log is known to have been durable,
-	// or the zero Position. It is called only if parts of an incomplete last batch are found. If
+	// or the zero Position. Open and Check call it only if they find parts of an incomplete last batch. If
 	// the position is in that batch, the batch is damaged rather than torn, and Open refuses the log.
+	// Salvage always calls it.
 	Durable func() (Position, error)
-	// Sync, if not nil, is called to sync a file and must call File.Sync. It allows the caller
+	// Sync, if not nil, is called to sync a segment and must call File.Sync. It allows the caller
 	// to measure the time of a sync.
 	Sync func(vfs.File) error
 	// Journal, if not nil, makes small batches durable together with those of other logs.
@@ -112,12 +113,12 @@ type Log struct {
 	stats Stats
 }
 
-// Commit writes and syncs the batch, with one fdatasync. When it returns nil, the
-// batch is durable, and end is the position after it, which may be passed to Open and
-// DropBefore. An empty batch causes no I/O.
+// Commit writes and syncs the batch, with one fdatasync unless it must make a segment; see Prepare.
+// When it returns nil, the batch is durable, and end is the position after it, which may be
+// passed to Open and DropBefore. An empty batch causes no I/O.
 //
-// After ErrTooLarge the log is unchanged and usable. Any other error is permanent, and the batch
-// may or may not be on disk; reopen the log to find out.
+// After ErrTooLarge, or the error for a batch that is committed twice without Reset, the log is unchanged and
+// usable. Any other error is permanent, and the batch may or may not be on disk; reopen the log to find out.
 func (l *Log) Commit(b *Batch) (end Position, err error) {
 	l.commitMu.Lock()
 	defer l.commitMu.Unlock()

@@ -5,7 +5,7 @@ type Stats struct {
 	Commits   uint64 // batches, including clean closes
 	Records   uint64
 	Bytes     uint64 // written by commits, including markers
-	Syncs     uint64 // fdatasyncs of segments; one per commit
+	Syncs     uint64 // fdatasyncs of segments: one per commit and per segment made, and those of Open
 	Inline    uint64 // segments made by Commit because none was prepared
 	Created   uint64 // new segment files
 	Recycled  uint64 // segments made from spare files
