@@ -64,6 +64,9 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 	if err := j.bulk(ctx); err != nil {
 		return err
 	}
+	if err := j.logs(ctx); err != nil {
+		return err
+	}
 	after, err := measure.ReadTicks()
 	if err != nil {
 		return err

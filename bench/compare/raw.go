@@ -63,11 +63,17 @@ type Load struct {
 	// Watchers and Replayers are the readers beside a load.Watched, in addition to the watcher that it times.
 	Watchers  int `json:"watchers,omitempty"`
 	Replayers int `json:"replayers,omitempty"`
+	// LogStep is what a write-ahead log alone does with batches of PerSync records: a commit or a replay.
+	LogStep string `json:"log_step,omitempty"`
+	PerSync int    `json:"per_sync,omitempty"`
 }
 
 // String describes the load for a reader.
 func (l Load) String() string {
 	what := terminal.Number(l.Payload) + " B"
+	if l.LogStep != "" {
+		return terminal.Number(l.PerSync) + " × " + what + ": " + l.LogStep
+	}
 	switch l.Op {
 	case load.Read:
 		what = "linearizable reads"

@@ -35,6 +35,7 @@ type Part struct {
 	Kills     int      // of each system's leader; 0: no fail-over
 	LongRuns  []LongRun
 	Bulk      Bulk // work on the whole List
+	Logs      Logs
 }
 
 // List describes the values of a list. The zero value is an empty list.

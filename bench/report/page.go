@@ -68,6 +68,8 @@ func (r Report) part(name string) string {
 		return r.bulkTasks()
 	case "runs":
 		return r.longRuns()
+	case "logs":
+		return r.logs()
 	}
 	if slices.ContainsFunc(r.Conditions, func(c compare.ConditionInfo) bool { return c.Name == name }) {
 		return r.summary(name)

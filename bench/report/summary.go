@@ -26,10 +26,15 @@ var (
 	requests = quantity{name: "requests/s", of: throughput.of, moreIsGood: true}
 	delivery = quantity{name: "delivery: p99, ms", of: func(c Cell) float64 { return inMilliseconds(c.DeliveryP99) }}
 	received = quantity{name: "values/s to the readers", of: func(c Cell) float64 { return c.ReadersPerSecond }, moreIsGood: true}
+
+	logRecords = quantity{name: "records/s", of: throughput.of, moreIsGood: true}
 )
 
 // headline returns the quantity that matters under a load.
 func headline(l compare.Load) quantity {
+	if l.LogStep != "" {
+		return logRecords
+	}
 	if l.Op.ReadsEntries() {
 		return requests
 	}

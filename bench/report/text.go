@@ -14,7 +14,7 @@ import (
 
 // WriteText writes all figures as Markdown.
 func (r Report) WriteText(w io.Writer) error {
-	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns()}
+	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns(), r.logs()}
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	_, err := io.WriteString(w, strings.Join(parts, "\n"))
 	return err
@@ -50,7 +50,7 @@ func (r Report) rounds() string {
 func (r Report) systems() string {
 	t := newWords("system", "what runs", "load from", "phases repeated")
 	for _, s := range r.Systems {
-		from := "inside a replica's process"
+		from := "inside the system's process"
 		if s.Server {
 			from = "a client process"
 		}
@@ -76,7 +76,10 @@ func (r Report) cells() string {
 	var tables []string
 	for _, condition := range r.Conditions {
 		for _, l := range r.loads(condition.Name) {
-			t := newTable("system", "per second", "slowest round", "fastest round", "of best peer", "p50, ms", "p99, ms", "max, ms", "CPU", "memory", "written")
+			t := newTable("system", "per second", "slowest round", "fastest round", "of best peer")
+			if l.LogStep == "" { // a log alone has only a rate
+				t.head = append(t.head, "p50, ms", "p99, ms", "max, ms", "CPU", "memory", "written")
+			}
 			if counted {
 				t.head = append(t.head, "syncs")
 			}
