@@ -55,7 +55,7 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	}
 	o := wal.Options{FS: vfs.OS{}, Dir: filepath.Join(s.dir, storage.LogName), LogID: uint64(s.Identity().Store), Durable: s.LastReference}
 	var err error
-	l.Report, err = wal.Check(o, s.Covers(), func(wal.Position, uint8, []byte) error { return nil })
+	l.Report, err = wal.Check(o, s.Covers(), nil)
 	if err != nil && !errors.As(err, &l.Damage) {
 		return l, storage.Denied(err, s.dir)
 	}

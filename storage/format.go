@@ -122,7 +122,7 @@ func formatLog(o Options, id Identity) (Position, error) {
 	if err := clearLog(o); err != nil {
 		return Position{}, err
 	}
-	log, _, err := wal.Open(logOptions(o, id), wal.Position{}, func(wal.Position, uint8, []byte) error { return nil })
+	log, _, err := wal.Open(logOptions(o, id), wal.Position{}, nil)
 	if err != nil {
 		return Position{}, err
 	}

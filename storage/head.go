@@ -116,7 +116,7 @@ func (s *Store) checkReferencedEnd() error {
 	if err != nil {
 		return err
 	}
-	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), s.last.Covers, func(Position, uint8, []byte) error { return nil })
+	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), s.last.Covers, nil)
 	switch {
 	case errors.Is(err, wal.ErrCorrupt):
 		return nil // Open finds it, too
