@@ -24,7 +24,7 @@ const typeAdd = 1
 // that a crash never leaves the sum of one checkpoint with the front of another.
 type state struct {
 	LogID uint64
-	Sum   int          // of the records before Front
+	Sum   int          // when saved: of the records before Front
 	Front wal.Position // where the replay begins; the log does not record it
 }
 
@@ -32,17 +32,27 @@ type state struct {
 type counter struct {
 	fs    vfs.FS
 	path  string // of the saved state
+	lock  io.Closer
 	log   *wal.Log
 	state state
 }
 
 // openCounter opens the counter in dir, or creates it.
-func openCounter(fsys vfs.FS, dir string) (*counter, wal.Report, error) {
+func openCounter(fsys vfs.FS, dir string) (_ *counter, _ wal.Report, err error) {
 	c := &counter{fs: fsys, path: filepath.Join(dir, "state.json")}
 	if err := fsys.MkdirAll(dir); err != nil {
 		return nil, wal.Report{}, err
 	}
-	err := c.load()
+	// The log has a lock of its own, but a second process must not save an outdated front before it meets that one.
+	if c.lock, err = fsys.Lock(filepath.Join(dir, "lock")); err != nil {
+		return nil, wal.Report{}, err
+	}
+	defer func() {
+		if err != nil {
+			c.lock.Close()
+		}
+	}()
+	err = c.load()
 	if errors.Is(err, fs.ErrNotExist) {
 		c.state.LogID = 1 + rand.Uint64N(math.MaxUint64)
 	} else if err != nil {
@@ -96,6 +106,8 @@ func (c *counter) checkpoint() error {
 	return c.log.DropBefore(c.state.Front)
 }
 
+func (c *counter) close() error { return errors.Join(c.log.Close(), c.lock.Close()) }
+
 // save replaces the saved state, atomically and durably.
 func (c *counter) save() error {
 	data, err := json.Marshal(c.state)
@@ -134,13 +146,13 @@ func Example() {
 	check(c.checkpoint())
 	fmt.Println("segments after the checkpoint:", c.log.Stats().Segments)
 	check(c.add(20, 30))
-	check(c.log.Close())
+	check(c.close())
 
 	c, report, err := openCounter(vfs.OS{}, dir)
 	check(err)
 	fmt.Println("replayed records:", report.Records)
 	fmt.Println("sum:", c.state.Sum)
-	check(c.log.Close())
+	check(c.close())
 
 	// Output:
 	// segments before the checkpoint: 3

@@ -89,8 +89,8 @@ func (l *Log) takeReady() *segment {
 // run concurrently with Commit. A p after the end of the log is refused; any other error is permanent.
 //
 // The log does not record p. The caller must first store it durably, and pass it or a later position to
-// the next [Open], which returns an ErrCorrupt for a position in a dropped segment. So p must be the end
-// of a batch: Open refuses the position of a record within one.
+// the next [Open], which returns an ErrCorrupt for a position in a dropped segment. That position must be
+// the end of a batch: Open refuses the position of a record within one.
 func (l *Log) DropBefore(p Position) error {
 	l.filesMu.Lock()
 	defer l.filesMu.Unlock()
