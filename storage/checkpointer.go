@@ -13,6 +13,9 @@ import (
 // installs theirs. It is for a process with one loop: its methods wait for the disk, and are
 // not safe for concurrent use. Package node does the same in the background. It also ends the recovery
 // of a salvaged store, which a Checkpointer does not: leave Options.Salvage unset.
+//
+// Two further calls are optional, and left to the caller: Store.SyncEnd, so that a start notices a log that a faulty
+// disk has cut short, and Store.ReleaseSpace, which returns the space of a trimmed list.
 type Checkpointer struct {
 	store *Store
 	list  *list.State
@@ -37,7 +40,8 @@ const (
 )
 
 // NewCheckpointer returns a Checkpointer for the list that was restored from s, which
-// must not be SessionsOnly. pins is the table that the cores of the process share.
+// must not be SessionsOnly. pins must be the very table that is Config.Pins in each core, and
+// not nil: a checkpoint erases the bindings that the table lacks (rule 10).
 func NewCheckpointer(s *Store, l *list.State, pins *protocol.StoreBindings) *Checkpointer {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
@@ -130,6 +134,9 @@ func (c *Checkpointer) blob(now protocol.Time, m *protocol.Fetch) (fetch.Offer, 
 // If installed is true, the peer's checkpoint is durable here, and the list has its state. The caller
 // then passes the list's instance to Learner.Advance and Proposer.Applied, and continues as after Write. If
 // the members can change, it first passes the list's voters to Configure of both.
+//
+// An error of the store is permanent (rule 9). After any other one, the peer has sent
+// an invalid part, which is not stored, and a later call begins a new transfer.
 func (c *Checkpointer) CatchUp(now protocol.Time, l *learner.Learner, out *protocol.Output) (installed bool, err error) {
 	if peer, _, behind := l.Behind(); behind && !c.fetching && now >= c.retryAt {
 		c.fetching = true

@@ -15,7 +15,7 @@ func (r Restored) Acceptor() acceptor.Restored {
 		Promised:   r.Promised,
 		Votes:      r.Votes,
 		Trim:       r.Applied,                                // decisions that are only in the log do not replace votes (rule 7)
-		Pins:       protocol.NewStoreBindings(r.Pins).List(), // those of removed members may exceed the acceptor's table
+		Pins:       protocol.NewStoreBindings(r.Pins).List(), // as many as a table holds; those of removed members may exceed that
 		Recovering: r.Recovering,
 	}
 }

@@ -20,6 +20,8 @@ func Example() {
 	check(err)
 	state, err := restored.List(list.Options{})
 	check(err)
+	pins := protocol.NewStoreBindings(restored.Pins) // this table must also be Config.Pins in each core
+	checkpoints := storage.NewCheckpointer(store, state, pins)
 
 	// In a real process, the cores fill the output.
 	ballot := protocol.Ballot{Round: 5, Proposer: 2}
@@ -34,7 +36,7 @@ func Example() {
 
 	// Instance 1 is decided.
 	state.Apply(1, nil, new(protocol.Effects))
-	check(storage.NewCheckpointer(store, state, protocol.NewStoreBindings(restored.Pins)).Write())
+	check(checkpoints.Write())
 	check(store.Close(nil))
 
 	options.Init = false // only a first start may format the folder (rule 10)

@@ -11,7 +11,8 @@ import (
 )
 
 func TestAbandonedChunksAreLimitedAndReleased(t *testing.T) {
-	for size, want := range map[int]int{10: 8, list.MaxRawChunk + 13: 2} {
+	const mostCached = 8
+	for size, want := range map[int]int{10: mostCached, list.MaxRawChunk + 13: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			s := NewServer(Config{})
 			data := make([]byte, size)
