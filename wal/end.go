@@ -23,7 +23,7 @@ import (
 // EndName is the name of the file, in a log's folder, that records where the acknowledged batches end.
 const EndName = "end"
 
-// SyncEndEvery is how soon after a commit package node calls SyncEnd.
+// SyncEndEvery is how soon after a commit nodes and hosts call SyncEnd.
 const SyncEndEvery = 250 * time.Millisecond
 
 // endRecord is the content of that file, before its checksum.

@@ -1,3 +1,5 @@
+// doc.go shows how to run this node, and what it lacks. The numbered rules are in protocol/doc.go.
+
 package main
 
 import (
@@ -40,11 +42,12 @@ func main() {
 		flag.PrintDefaults()
 	}
 	flag.Parse()
-	if *id < 1 || *id > len(peers) || flag.NArg() > 0 {
+	if *id < 1 || *id > len(peers) || *port < 0 || flag.NArg() > 0 {
 		flag.Usage()
 		os.Exit(2)
 	}
 	n := open(peers[*id-1], *port, storage.Options{Dir: fmt.Sprintf("%s/node-%d", *dir, *id)})
+	log.Printf("node %d has started; the list needs two running nodes", *id)
 	go n.read(os.Stdin)
 	n.run()
 }
@@ -86,7 +89,8 @@ func open(self protocol.Peer, port int, o storage.Options) *node {
 	quorum, err := protocol.QuorumOf(len(peers))
 	check(err)
 
-	// Rule 10: a vote counts only if it comes from the store that is pinned for its acceptor.
+	// Rule 10: every store has a random id, which each message carries. The cores share a table of pins, or bindings:
+	// the first id that they have seen for each acceptor. A wiped store has another id, so its votes do not count.
 	n.self = protocol.Sender{Peer: self, Store: store.Identity().Store}
 	pins := protocol.NewStoreBindings(restored.Pins)
 	n.checkpoints = storage.NewCheckpointer(store, n.list, pins)
@@ -101,7 +105,7 @@ func open(self protocol.Peer, port int, o storage.Options) *node {
 
 	// The decisions after the checkpoint are learned again, from a peer or from a new leader.
 	learning := learner.Config{Self: n.self, Quorum: quorum, Pins: pins, Peers: peers, CacheBytes: cacheBytes}
-	n.learner = learner.New(learning, restored.Applied, nil)
+	n.learner = learner.New(learning, restored.Applied, nil) // nil: the table has the restored pins already
 
 	// With the nonce of an earlier start, the list would take new lines for repetitions, and skip them.
 	var nonce protocol.Nonce
@@ -116,11 +120,10 @@ func (n *node) run() {
 	buffer := make([]byte, protocol.MaxDatagram)
 	for {
 		check(n.conn.SetReadDeadline(time.Now().Add(tick)))
-		size, _ := n.conn.Read(buffer)         // 0 after the deadline
-		datagram := bytes.Clone(buffer[:size]) // the cores keep these bytes, so the next Read must not overwrite them
+		size, _ := n.conn.Read(buffer) // 0 after the deadline
 		now := protocol.Time(time.Since(start))
 
-		n.step(now, datagram)
+		n.step(now, bytes.Clone(buffer[:size])) // the cores keep these bytes, so the next Read must not overwrite them
 		n.apply(now)
 		n.submit(now)
 		n.commitAndSend()
@@ -150,6 +153,7 @@ func (n *node) apply(now protocol.Time) {
 	for _, d := range n.out.Decided {
 		var effects protocol.Effects
 		n.list.Apply(d.Instance, d.Value, &effects)
+		check(effects.Unknown)                                // a command of a later release
 		n.acceptor.Learned(d.Instance)                        // it still keeps its vote (rule 7)
 		n.proposer.Applied(now, d.Instance, &effects, &n.out) // a leader acknowledges the lines
 	}
@@ -208,7 +212,7 @@ func (n *node) catchUp(now protocol.Time) {
 		log.Printf("caught up from a peer's checkpoint with %d lines", n.list.Length())
 		n.acceptor.Trim(applied)
 		n.learner.Advance(applied)
-		n.proposer.Applied(now, applied, nil, &n.out)
+		n.proposer.Applied(now, applied, nil, &n.out) // nil: the effects of the skipped instances are unknown
 	}
 }
 
