@@ -26,6 +26,9 @@ type votedIn struct {
 
 // Add appends a copy of a record. The value of a vote is not copied and must not be
 // modified afterwards: the store refers to it until a checkpoint covers it.
+//
+// The record must be one that a core could have made. Add does not check that, but Open takes a store for
+// damaged if it has an instance or round of 0, a value above protocol.MaxValue, or two values of one ballot and instance.
 func (b *Batch) Add(rec protocol.Record) {
 	switch rec := rec.(type) {
 	case *protocol.Voted:
