@@ -30,7 +30,7 @@ func (j *job) logs(ctx context.Context) error {
 		return nil
 	}
 	for _, s := range logs.All {
-		j.Raw.Systems = append(j.Raw.Systems, SystemInfo{Name: s.Name, Ours: s.Ours, What: s.What})
+		j.Raw.Systems = append(j.Raw.Systems, SystemInfo{Name: s.Name, Ours: s.Ours, Bare: s.Bare, What: s.What})
 	}
 	for _, fill := range j.Logs.Fills {
 		data := make([]byte, fill.Commits*fill.PerSync*fill.Payload)

@@ -21,6 +21,7 @@ type System struct {
 	Name string
 	What string
 	Ours bool
+	Bare bool // it shows what the disk allows, and is not a peer
 	// create creates a log in a folder that does not exist yet.
 	create func(dir string) (writer, error)
 	// replay opens that log as after a restart, passes each record to visit, and closes it.

@@ -27,7 +27,7 @@ var All = []System{
 	{Name: "raft-wal", What: "hashicorp/raft-wal", create: createRaft, replay: replayRaft},
 	{Name: "tidwall", What: "tidwall/wal", create: createTidwall, replay: replayTidwall},
 	{Name: "etcd", What: "the WAL of etcd", create: createEtcd, replay: replayEtcd},
-	{Name: "file", What: "a plain file: a length before each record, no checksums", create: createFile, replay: replayFile},
+	{Name: "file", What: "a plain file: a length before each record, no checksums", Bare: true, create: createFile, replay: replayFile},
 }
 
 func openOurs(dir string, replay wal.Replay) (*wal.Log, error) {
