@@ -1,5 +1,3 @@
-// Package logs measures write-ahead logs alone, without replication: package wal and its peers.
-// systems.go has the calls and settings of each one.
 package logs
 
 import (
