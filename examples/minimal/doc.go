@@ -9,7 +9,8 @@
 // All nodes print the same lines in the same order, as long as two of them run. A line that any node has
 // printed survives kill -9 of all three. Each start prints the list from its beginning: its checkpoint at
 // once, and the rest when a second node runs. To begin a new list, stop all
-// nodes, and remove the folder minimal-data.
+// nodes, and remove the folder minimal-data. If the ports 7101 to 7103
+// are in use, give all three nodes the same other -port, such as 7200.
 //
 // 'paxos inspect wal minimal-data/node-1' shows the promises and votes in a node's log.
 //
