@@ -11,8 +11,8 @@ import (
 
 // Checkpointer writes the checkpoints of a list, serves them to the Checkpointers of its peers, and
 // installs theirs. It is for a process with one loop: its methods wait for the disk, and are
-// not safe for concurrent use. Package node does the same in the background. It also ends the recovery
-// of a salvaged store, which a Checkpointer does not: leave Options.Salvage unset.
+// not safe for concurrent use. Package node does the same in the background. Only node
+// ends the recovery of a salvaged store, so with a Checkpointer, leave Options.Salvage unset.
 //
 // Two further calls are optional, and left to the caller: Store.SyncEnd, so that a start notices a log that a faulty
 // disk has cut short, and Store.ReleaseSpace, which returns the space of a trimmed list.

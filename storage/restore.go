@@ -108,11 +108,7 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 
 func (r *replayedState) gap(g wal.Gap) { r.Gaps = append(r.Gaps, g) }
 
-func (r *replayedState) promise(b protocol.Ballot) {
-	if r.Promised.Less(b) {
-		r.Promised = b
-	}
-}
+func (r *replayedState) promise(b protocol.Ballot) { r.Promised = highestBallot(r.Promised, b) }
 
 // vote applies a vote: it always raises the promise (rule 2), and keeps the vote with the highest
 // ballot for each instance above Applied.

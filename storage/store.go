@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paxos/internal/core/logged"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/disklock"
 	"paxos/protocol"
@@ -111,7 +112,7 @@ func (s *Store) Commit(b *Batch) error {
 func (s *Store) commitAll(records []protocol.Record) error {
 	var b Batch
 	for _, rec := range records {
-		if full := b.Len() > 0 && int64(b.Bytes()+recordBytes(rec)) > s.MaxBatchBytes(); full {
+		if full := b.Len() > 0 && int64(b.Bytes()+logged.Bytes(rec)) > s.MaxBatchBytes(); full {
 			if err := s.Commit(&b); err != nil {
 				return err
 			}
@@ -120,18 +121,6 @@ func (s *Store) commitAll(records []protocol.Record) error {
 		b.Add(rec)
 	}
 	return s.Commit(&b)
-}
-
-// recordBytes returns an upper bound for the size of a record in the log.
-func recordBytes(rec protocol.Record) int {
-	const overhead = 64
-	switch rec := rec.(type) {
-	case *protocol.Voted:
-		return overhead + len(rec.Vote.Value)
-	case *protocol.Learned:
-		return overhead + len(rec.Decision.Value)
-	}
-	return overhead
 }
 
 // MaxBatchBytes returns the limit for Batch.Bytes.

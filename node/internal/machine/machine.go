@@ -7,6 +7,7 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
+	"paxos/internal/core/logged"
 	"paxos/internal/core/version"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
@@ -188,25 +189,13 @@ func (m *Machine) ResetOutput() {
 		panic("rule 1: messages that wait for the disk were left behind")
 	}
 	for _, rec := range m.out.Records {
-		m.loggedBytes += recordCost(rec)
+		m.loggedBytes += uint64(logged.Bytes(rec))
 	}
 	clear(m.out.Now) // do not keep the values alive
 	clear(m.out.Records)
 	m.out.Now = m.out.Now[:0]
 	m.out.Records = m.out.Records[:0]
 	m.stepped = 0
-}
-
-// recordCost returns the approximate size of a record in the log, in bytes.
-func recordCost(rec protocol.Record) uint64 {
-	const overhead = 64
-	switch rec := rec.(type) {
-	case *protocol.Voted:
-		return uint64(len(rec.Vote.Value)) + overhead
-	case *protocol.Learned:
-		return uint64(len(rec.Decision.Value)) + overhead
-	}
-	return overhead
 }
 
 // TakeRequests removes and returns the requests from peers that are answered from the store.
