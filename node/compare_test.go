@@ -182,7 +182,7 @@ func (h *manualHost) mislead(entries ...string) {
 		value = value.AppendRun(run)
 	}
 	i := m.List.Applied() + 1
-	m.Step(h.process.loop.now(), h.w.hosts[0].process.loop.machine.Self(), &protocol.Decided{Applied: i, Decisions: []protocol.Decision{{Instance: i, Value: value}}})
+	m.Step(h.process.loop.now(), h.w.hosts[0].process.loop.machine.Self, &protocol.Decided{Applied: i, Decisions: []protocol.Decision{{Instance: i, Value: value}}})
 	ensure.NoError(h.w.t, h.process.Turn())
 }
 

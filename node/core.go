@@ -123,7 +123,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 	if c.machine, err = c.newMachine(restored, damage, w.takesCalls); err != nil {
 		return err
 	}
-	self := c.machine.Self()
+	self := c.machine.Self
 	c.out = &messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self, Watch: o.environment.watch.Sent}
 	if w.own != nil {
 		c.out.Own = func(sends []protocol.Send) { w.own(self, sends) }

@@ -46,9 +46,12 @@ type Machine struct {
 //
 // Deprecated: use OpenProcess.
 func NewMachine(self protocol.Sender, p Parts) *Machine {
-	return &Machine{Parts: p, inner: machine.New(self, machine.Parts{
-		Set:     cores.Set{Acceptor: p.Acceptor, Proposer: p.Proposer, Learner: p.Learner, List: p.List, Pins: p.Pins},
-		Fetcher: p.Fetcher, SessionsOnly: p.SessionsOnly, Images: p.Images, Seeds: p.Seeds, Round: p.Round,
+	return &Machine{Parts: p, inner: machine.New(machine.Parts{
+		Set: cores.Set{
+			Self: self, Acceptor: p.Acceptor, Proposer: p.Proposer, Learner: p.Learner, List: p.List, Pins: p.Pins,
+			SessionsOnly: p.SessionsOnly, Seeds: p.Seeds,
+		},
+		Fetcher: p.Fetcher, Images: p.Images, Round: p.Round,
 	})}
 }
 

@@ -158,7 +158,7 @@ func (l *load) offer(now protocol.Time) {
 // pass passes the client's messages to the machine.
 func (l *load) pass(now protocol.Time) {
 	for _, s := range l.out.Now {
-		l.machine.Step(now, l.machine.Self(), messages.Detach(s.Msg))
+		l.machine.Step(now, l.machine.Self, messages.Detach(s.Msg))
 	}
 	l.out.Now = l.out.Now[:0]
 }
@@ -174,7 +174,7 @@ func (l *load) settled(now protocol.Time) {
 		return
 	}
 	for _, s := range taken {
-		l.client.Step(now, l.machine.Self(), s.Msg, &l.out)
+		l.client.Step(now, l.machine.Self, s.Msg, &l.out)
 	}
 	l.count(now)
 	l.step(now)

@@ -59,15 +59,15 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 			"remedy", "none if another member has the id, or the file can be read again; otherwise delete the file and restart, and the cluster gets a new one")
 	}
 	p := machine.Parts{
-		Set:              cores.Set{Pins: protocol.NewStoreBindings(restored.Pins), Version: o.environment.version},
+		Set: cores.Set{
+			Self: self, Pins: protocol.NewStoreBindings(restored.Pins), SessionsOnly: o.sessionsOnly(), Seeds: o.Seeds, Version: o.environment.version,
+		},
 		Round:            restored.Round,
 		RestoredFounding: founding.Stored{Vote: vote, Lost: unreadable != nil},
 		Fetcher:          fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),
-		SessionsOnly:     o.sessionsOnly(),
 		Images:           o.Images,
 		OwnImage:         func() machine.Image { return intactImage(c.store, damage) },
-		Seeds:            o.Seeds,
 		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:            c.meter,
 		PolicyConfig:     c.policyConfig(),
@@ -119,7 +119,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
 		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
-	m := machine.New(self, p)
+	m := machine.New(p)
 	m.NoteGaps(restored.Gaps)
 	m.NoteDropped(c.store.Images())
 	return m, m.Replay(restored.Learned)

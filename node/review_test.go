@@ -114,7 +114,7 @@ func TestAMalformedChangeIsRefused(t *testing.T) {
 	lead := servers[leaderOf(t, servers[0])-1]
 	lead.calls.mailbox.do(func(now protocol.Time) { // no server should send this
 		bad := &protocol.Reconfigure{Change: protocol.Change{Voters: []protocol.Member{{ID: 9}}, Next: 3}}
-		lead.loop.machine.Proposer.Step(now, lead.loop.machine.Self(), bad, lead.loop.machine.Output())
+		lead.loop.machine.Proposer.Step(now, lead.loop.machine.Self, bad, lead.loop.machine.Output())
 	})
 	for _, s := range servers {
 		appendTo(t, s, "after")

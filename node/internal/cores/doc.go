@@ -1,2 +1,2 @@
-// Package cores holds the protocol cores of one process, for the machine and the side protocols that share them.
+// Package cores holds the protocol cores of one process, for the machine and the parts that share them.
 package cores

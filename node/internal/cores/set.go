@@ -12,18 +12,55 @@ import (
 	"paxos/protocol"
 )
 
-// Set has the cores of a process, and the versions that limit what it may send.
+// Set has the cores of a process, the members for which they are configured, and the versions that limit what it may send.
 // Its methods work for every role: they return the zero value if the process lacks a core.
 type Set struct {
+	Self protocol.Sender // this process, with its store
+
 	Acceptor *acceptor.Acceptor // only in acceptors and list servers
 	Proposer *proposer.Proposer // only in proposers and list servers
 	Learner  *learner.Learner
 	List     *list.State
 	Pins     *protocol.StoreBindings // the store of each acceptor (rule 10), shared by all cores
 
+	SessionsOnly bool // the list keeps no entries
+
+	Voters     protocol.Membership // as in the applied list
+	FullVoters []protocol.Member   // those of them that may lead
+	Seeds      []protocol.NodeID   // servers to query in addition to the members in the list
+
 	Version  version.Number  // that this process runs
 	Features *features.Table // the versions of the others; nil in learners
 }
+
+// StepCores passes a message to the three roles of Paxos. Each ignores what does not concern it.
+// hasRoom is false if the disk is too full for the values in the message.
+func (c *Set) StepCores(now protocol.Time, from protocol.Sender, msg protocol.Message, hasRoom bool, out *protocol.Output) {
+	if c.Acceptor != nil {
+		c.Acceptor.Step(now, from, msg, out)
+	}
+	if c.Proposer != nil {
+		c.Proposer.Step(now, from, msg, out)
+	}
+	if hasRoom { // the acceptor abstains by itself
+		c.Learner.Step(now, from, msg, out)
+	}
+}
+
+// KeepsEntries reports whether this process keeps the list's entries, and
+// not only its sessions and members, which are all that a proposer needs.
+func (c *Set) KeepsEntries() bool { return !c.SessionsOnly }
+
+// ChunkCount returns the number of chunks that this process stores for a list of the given length.
+func (c *Set) ChunkCount(length uint64) uint64 {
+	if !c.KeepsEntries() {
+		return 0
+	}
+	return length / protocol.ChunkEntries
+}
+
+// ClusterVersion returns the lowest version that can apply this process's list.
+func (c *Set) ClusterVersion() version.Number { return features.ClusterVersion(c.List) }
 
 // ReportsVersion reports whether this process exchanges versions with the others.
 func (c *Set) ReportsVersion() bool { return c.Features != nil && c.Version.Has(version.Reporting) }
@@ -35,6 +72,24 @@ func (c *Set) Combined() bool { return c.Acceptor != nil && c.Proposer != nil }
 func (c *Set) AllMembers() []protocol.Member {
 	members := c.List.Members()
 	return members.All()
+}
+
+// Peers returns the other processes that keep the list, and so can be queried for it.
+func (c *Set) Peers() (peers []protocol.Peer) {
+	role := protocol.RoleAcceptor
+	if c.Self.Role == protocol.RoleServer {
+		role = protocol.RoleServer
+	}
+	members := c.List.Members()
+	ids := append(protocol.IDs(members.All()), c.Seeds...)
+	slices.Sort(ids)
+	witness := members.Witness()
+	for _, id := range slices.Compact(ids) {
+		if p := (protocol.Peer{Role: role, ID: id}); p != c.Self.Peer && id != witness {
+			peers = append(peers, p)
+		}
+	}
+	return peers
 }
 
 // HasHistory reports whether this process has a decision or a vote.

@@ -39,7 +39,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		m.out.Fail(fmt.Errorf("apply instance %s: %w; upgrade this program", d.Instance, err))
 		return
 	}
-	if mayDropEntries := m.effects.Retained && m.keepsEntries(); mayDropEntries {
+	if mayDropEntries := m.effects.Retained && m.KeepsEntries(); mayDropEntries {
 		// A checkpoint frees the space, and shows the trim to new processes.
 		m.required.through = d.Instance
 		m.newcomers.through = d.Instance

@@ -15,7 +15,7 @@ func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
 		Cluster:  cluster,
 		Founding: m.Founding.ID(),
 		Stores:   meeting.StoresOf(m.Pins.List()),
-		Member:   m.self.ID,
+		Member:   m.Self.ID,
 		Used:     m.HasHistory(),
 		First:    protocol.IDs(members.First),
 		Epoch:    members.Epoch,
@@ -24,8 +24,8 @@ func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
 		From:     members.From,
 		Self: meeting.Self{
 			Applied: m.List.Applied(),
-			Voter:   slices.Contains(voters, m.self.ID),
-			Alone:   slices.Equal(voters, []protocol.NodeID{m.self.ID}),
+			Voter:   slices.Contains(voters, m.Self.ID),
+			Alone:   slices.Equal(voters, []protocol.NodeID{m.Self.ID}),
 			Copied:  m.Founding.Copied(),
 		},
 	}

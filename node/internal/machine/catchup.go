@@ -55,7 +55,7 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 	have := max(m.List.Length()/protocol.ChunkEntries, m.install.floor)
 	need := length / protocol.ChunkEntries
 	switch {
-	case !m.keepsEntries():
+	case !m.KeepsEntries():
 		have = need
 	case have < images.Kept && !m.Images:
 		m.endInstall(now)
@@ -148,7 +148,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	}
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: in.length}
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.Image = in.applied, in.head, in.image
-	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.chunkCount(in.length), m.recoveredAt(in.applied)
+	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.ChunkCount(in.length), m.recoveredAt(in.applied)
 	f.Checkpoint.Floor = in.floor
 	in.writing = true
 	return f

@@ -56,8 +56,8 @@ func restoreAcceptorMachine(t *testing.T, self protocol.Sender, r acceptor.Resto
 	l := learner.New(learner.Config{
 		Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
 	}, 0, nil)
-	return New(self, Parts{
-		Set:     cores.Set{Acceptor: a, Learner: l, List: list.New(list.Options{}), Pins: bindings},
+	return New(Parts{
+		Set:     cores.Set{Self: self, Acceptor: a, Learner: l, List: list.New(list.Options{}), Pins: bindings},
 		Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
 	})
 }

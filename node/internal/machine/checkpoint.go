@@ -78,19 +78,11 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	f.Checkpoint.Head = head.Bytes
 	f.Checkpoint.HeadTail = head.Tail
 	f.Checkpoint.HeadEntries = head.Entries
-	f.Checkpoint.ChunkCount = m.chunkCount(f.length)
+	f.Checkpoint.ChunkCount = m.ChunkCount(f.length)
 	f.Checkpoint.Floor = max(m.List.Front().Floor, m.fetchedFloor)
 	f.Checkpoint.Decided = m.decided
 	m.decided = nil // the background goroutine owns the slice from here on
 	return f
-}
-
-// chunkCount returns the number of chunks that the head of a list of the given length needs.
-func (m *Machine) chunkCount(length uint64) uint64 {
-	if !m.keepsEntries() {
-		return 0
-	}
-	return length / protocol.ChunkEntries
 }
 
 // durableState returns the parts of a checkpoint other than the list.

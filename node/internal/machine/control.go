@@ -3,7 +3,6 @@ package machine
 import (
 	"paxos/internal/core/control"
 	"paxos/internal/core/version"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 )
 
@@ -16,7 +15,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 			return false
 		}
 		m.Features.Hear(now, from, msg.Sender)
-		if msg.Target == m.self.Peer {
+		if msg.Target == m.Self.Peer {
 			m.out.SendTo(from, m.Features.Answer())
 		}
 		return true
@@ -26,12 +25,12 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		}
 		return true
 	case control.ConditionQuestion:
-		if msg.Target == m.self.Peer {
+		if msg.Target == m.Self.Peer {
 			m.out.SendTo(from, control.ConditionAnswer{Condition: m.PolicyConfig.Condition(now)}.Encode())
 		}
 		return true
 	case control.Probe:
-		if msg.Target == m.self.Peer && m.Dependable() {
+		if msg.Target == m.Self.Peer && m.Dependable() {
 			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
 		}
 		return true
@@ -55,7 +54,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()
 		return m.lacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
-		if msg.Target == m.self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
+		if msg.Target == m.Self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
 			m.required.through = m.List.Applied()
 		}
 	}
@@ -67,9 +66,6 @@ func (m *Machine) TracksFeatures() bool { return m.ReportsVersion() && m.Accepto
 
 // AskFeatures asks the members for their versions, if that is due. TracksFeatures must be true.
 func (m *Machine) AskFeatures(now protocol.Time) { m.Features.Ask(now, &m.out) }
-
-// ClusterVersion returns the lowest version that can apply this process's list.
-func (m *Machine) ClusterVersion() version.Number { return features.ClusterVersion(m.List) }
 
 // VotedVersion returns the lowest version that can also apply this process's open votes. Any leader may still get them chosen.
 func (m *Machine) VotedVersion() version.Number {
@@ -91,7 +87,7 @@ func (m *Machine) maySkip(from protocol.Sender, required version.Number) bool {
 // mayReconfigure reports whether a process may change the members, which is how a new member gets its vote. If its version is
 // below the cluster's, it has skipped commands. If it has a state machine, it needs the commands that a trim has dropped.
 func (m *Machine) mayReconfigure(from protocol.Sender) bool {
-	if m.Features == nil || from == m.self {
+	if m.Features == nil || from == m.Self {
 		return true
 	}
 	lacksCommands := m.trims() && m.Features.Reports()[from.ID].Machine

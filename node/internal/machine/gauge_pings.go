@@ -92,7 +92,7 @@ func (g *PingGauge) step(now protocol.Time, from protocol.Sender, msg protocol.M
 }
 
 func (g *PingGauge) majorityAnswered() bool {
-	return membership.IsMajority(&g.m.voters, g.answered, g.m.List.Applied())
+	return membership.IsMajority(&g.m.Voters, g.answered, g.m.List.Applied())
 }
 
 // ping begins a measurement.
@@ -109,7 +109,7 @@ func (g *PingGauge) ping(now protocol.Time) {
 	}
 	g.sentAt = now
 	g.answered = g.answered[:0]
-	for _, id := range m.voters.All().Members() {
+	for _, id := range m.Voters.All().Members() {
 		to := protocol.Peer{Role: protocol.RoleAcceptor, ID: id}
 		m.out.SendTo(to, &protocol.Ping{Target: to, Token: g.Token, At: now})
 	}

@@ -40,7 +40,7 @@ const (
 func (m *Machine) Replay(decisions []protocol.Decision) error {
 	if len(decisions) > 0 {
 		// They take the path of a peer's decisions, so that all cores follow the list as in any turn.
-		m.Learner.Step(0, m.self, &protocol.Decided{Decisions: decisions}, &m.out)
+		m.Learner.Step(0, m.Self, &protocol.Decided{Decisions: decisions}, &m.out)
 		m.applyAll(0)
 	}
 	return m.out.Fatal

@@ -18,24 +18,24 @@ import (
 )
 
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
-func New(self protocol.Sender, p Parts) *Machine {
+func New(p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
-	m := &Machine{Parts: p, self: self, checkpoint: p.List.Applied()}
+	m := &Machine{Parts: p, checkpoint: p.List.Applied()}
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
 	if p.LinkTable != nil {
 		m.Links = links.NewMonitor(p.LinkTable, links.Server{
-			Set: &m.Set, ID: self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
+			Set: &m.Set, ID: p.Self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
 		})
 	}
 	m.Policy = newPolicy(m, p.PolicyConfig)
 	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
 	m.configure(0)
-	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.self.ID)
-	m.Founding = founding.New(self, &m.Set, p.RestoredFounding)
-	m.Gate = gate.New(gate.Config{Self: self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
-	m.Comparer = compare.NewComparer(self.Peer, p.List, p.Chunks)
+	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.Self.ID)
+	m.Founding = founding.New(p.Self, &m.Set, p.RestoredFounding)
+	m.Gate = gate.New(gate.Config{Self: p.Self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
+	m.Comparer = compare.NewComparer(p.Self.Peer, p.List, p.Chunks)
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
 		m.replayVotes()
@@ -48,7 +48,7 @@ func New(self protocol.Sender, p Parts) *Machine {
 // will, and after a crash of all acceptors no other process may have them.
 func (m *Machine) replayVotes() {
 	for _, v := range m.Acceptor.VotesAbove(m.List.Applied()) {
-		m.Learner.Step(0, m.self, &protocol.Accept{Ballot: v.Ballot, Instance: v.Instance, Value: v.Value}, &m.out)
+		m.Learner.Step(0, m.Self, &protocol.Accept{Ballot: v.Ballot, Instance: v.Instance, Value: v.Value}, &m.out)
 	}
 }
 
@@ -141,7 +141,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (toOwnProposer bool) {
 	m.Frontend.Flush(now, ballot)
 
 	leader := ballot.Proposer
-	follows := leader != 0 && leader != m.self.ID
+	follows := leader != 0 && leader != m.Self.ID
 	mayReachOtherCluster := m.Gate.HearsOtherCluster() || m.Founding.Excluded()
 	toOwnProposer = m.Leading() && len(m.Frontend.Out.Now) > 0
 	for _, s := range m.Frontend.Out.Now {
@@ -149,7 +149,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (toOwnProposer bool) {
 		case s.Only != protocol.Peer{}: // a request to a voter, not to the leader
 			m.out.Now = append(m.out.Now, s)
 		case toOwnProposer:
-			m.Links.Submit(now, m.self, s.Msg, &m.out) // only a list server has both a front end and a proposer
+			m.Links.Submit(now, m.Self, s.Msg, &m.out) // only a list server has both a front end and a proposer
 		case mayReachOtherCluster:
 			// The request is dropped: that cluster would take the sessions of this one for its own.
 		case follows:

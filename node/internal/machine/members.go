@@ -2,7 +2,6 @@ package machine
 
 import (
 	"fmt"
-	"slices"
 
 	"paxos/list"
 	"paxos/protocol"
@@ -19,10 +18,10 @@ func (m *Machine) configure(now protocol.Time) {
 	if err != nil {
 		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
 	}
-	m.voters = current
-	m.Policy.leaders = members.FullVoters()
+	m.Voters = current
+	m.FullVoters = members.FullVoters()
 	if m.Links != nil {
-		m.Links.Configure(now, m.voters, m.Seeds)
+		m.Links.Configure(now, m.Voters, m.Seeds)
 	}
 	m.Learner.Configure(current)
 	m.Learner.SetPeers(m.sources())
@@ -52,41 +51,18 @@ func (m *Machine) dropBindings() {
 	// Bindings belong to acceptors: proposer 1 is not acceptor 1.
 	all, own := members.All(), protocol.NodeID(0)
 	if m.Acceptor != nil {
-		own = m.self.ID
+		own = m.Self.ID
 	}
 	m.Pins.Drop(func(id protocol.NodeID) bool {
 		return id < members.Next && id != own && !protocol.HasMember(all, id)
 	})
 }
 
-// peers returns the peers that a learner can query: those that keep the list and answer.
-func (m *Machine) peers(members *list.Members) (peers []protocol.Peer) {
-	role := protocol.RoleAcceptor
-	if m.self.Role == protocol.RoleServer {
-		role = protocol.RoleServer
-	}
-	ids := append(protocol.IDs(members.All()), m.Seeds...)
-	slices.Sort(ids)
-	witness := members.Witness()
-	for _, id := range slices.Compact(ids) {
-		if p := (protocol.Peer{Role: role, ID: id}); p != m.self.Peer && id != witness {
-			peers = append(peers, p)
-		}
-	}
-	return peers
-}
-
-// Peers returns the peers that keep the list.
-func (m *Machine) Peers() []protocol.Peer {
-	members := m.List.Members()
-	return m.peers(&members)
-}
-
 // Seed sets servers to query in addition to the members in this process's list.
 func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	m.Seeds = ids
 	if m.Links != nil {
-		m.Links.Configure(now, m.voters, m.Seeds)
+		m.Links.Configure(now, m.Voters, m.Seeds)
 	}
 	m.Learner.SetPeers(m.sources())
 	m.newMembers = true // the transport must connect to them
@@ -117,7 +93,7 @@ func (m *Machine) Removed() bool {
 		return true
 	}
 	members := m.List.Members()
-	return m.Acceptor != nil && m.self.ID < members.Next && !protocol.HasMember(members.All(), m.self.ID)
+	return m.Acceptor != nil && m.Self.ID < members.Next && !protocol.HasMember(members.All(), m.Self.ID)
 }
 
 // Dependable reports whether a change of the members may count on this process. It must vote, have all its votes, and

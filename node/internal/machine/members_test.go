@@ -57,7 +57,7 @@ func TestARemovedAndWipedVoterElectsNoLeader(t *testing.T) {
 				m.Step(now, self, request.Msg)
 			}
 			for _, answer := range turn(m, now) {
-				p.Step(now, m.self, answer.Msg, &out)
+				p.Step(now, m.Self, answer.Msg, &out)
 			}
 		}
 		if p.Leading() {

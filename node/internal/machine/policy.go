@@ -32,10 +32,9 @@ type Policy struct {
 	offer  health.Offer
 	gauge  gauge // nil: this process replaces no limping leader
 
-	leaders  []protocol.Member // the members that may lead
-	checkAt  protocol.Time     // of the next check, unless the leader changes before
-	leader   protocol.Ballot   // at the last check
-	leaderAt protocol.Time     // when that changed
+	checkAt  protocol.Time   // of the next check, unless the leader changes before
+	leader   protocol.Ballot // at the last check
+	leaderAt protocol.Time   // when that changed
 	// lastLeader is never reset to zero, because a narrow link may delay the heartbeats for longer than an election timeout.
 	lastLeader protocol.Ballot
 }
@@ -67,7 +66,7 @@ func (p *Policy) observe() {
 		HeardAt:    m.Gate.HeardAt(),
 		Installing: m.install.active,
 		HasMachine: p.cfg.MachineAt != nil,
-		MayLead:    protocol.HasMember(p.leaders, m.self.ID),
+		MayLead:    protocol.HasMember(p.m.FullVoters, m.Self.ID),
 		Space:      health.Space{Low: m.DiskLow(), Full: m.Full()},
 	}
 	if o.HasMachine {
@@ -156,7 +155,7 @@ func (p *Policy) ask(why health.Reason, request protocol.Message) {
 }
 
 func (p *Policy) leaderPeer() protocol.Peer {
-	return protocol.Peer{Role: p.m.self.Role, ID: p.lastLeader.Proposer}
+	return protocol.Peer{Role: p.m.Self.Role, ID: p.lastLeader.Proposer}
 }
 
 // report logs an unplanned hand-over that this process has begun, and has all members count it.
@@ -186,7 +185,7 @@ func (p *Policy) relieve(now protocol.Time) {
 	if move == health.Wait {
 		return
 	}
-	transfer := &protocol.TransferLeadership{Ballot: p.lastLeader, Target: p.m.self.ID}
+	transfer := &protocol.TransferLeadership{Ballot: p.lastLeader, Target: p.m.Self.ID}
 	if move == health.Ask {
 		p.ask(health.Limping, transfer)
 	} else { // the proposer ignores it if it has heard of another successor
@@ -204,7 +203,7 @@ func (p *Policy) Waits(now protocol.Time) bool {
 
 // successors describes the other servers to a leader.
 func (p *Policy) successors(now protocol.Time) health.Successors {
-	s := health.Successors{Any: len(p.leaders) > 1, Fit: p.otherIsFit(now)}
+	s := health.Successors{Any: len(p.m.FullVoters) > 1, Fit: p.otherIsFit(now)}
 	if !p.m.DiskLow() && !p.m.Full() { // the rest would cost time in each turn
 		return s
 	}
@@ -214,10 +213,10 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 	followers := p.m.Followers()
 	for _, l := range p.m.Links.NearestVoters(now) {
 		if l.Silent(now) {
-			s.Silent = p.m.voters.Add(s.Silent, l.ID)
+			s.Silent = p.m.Voters.Add(s.Silent, l.ID)
 		}
 		hasRoom := slices.ContainsFunc(followers, func(f proposer.Follower) bool { return f.ID == l.ID && !f.Low })
-		reportsNothing := !p.m.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.leaders, l.ID) // an earlier version
+		reportsNothing := !p.m.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.m.FullVoters, l.ID) // an earlier version
 		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) || hasRoom && reportsNothing {
 			s.WithRoom = cmp.Or(s.WithRoom, l.ID)
 		}
@@ -236,7 +235,7 @@ func (p *Policy) majorityIsFit(now protocol.Time) bool {
 	for _, l := range p.m.Links.All() {
 		if p.reportsFit(now, l) {
 			fit = append(fit, l.ID)
-		} else if !l.Silent(now) && !protocol.HasMember(p.leaders, l.ID) {
+		} else if !l.Silent(now) && !protocol.HasMember(p.m.FullVoters, l.ID) {
 			witnesses = append(witnesses, l.ID) // or learners, which count for no majority
 		}
 	}
@@ -254,7 +253,7 @@ func (p *Policy) requestVote(now protocol.Time) {
 		return
 	}
 	members := m.List.Members()
-	waits := func(x protocol.Member) bool { return x.ID == m.self.ID && x.Kind != protocol.KindLearner }
+	waits := func(x protocol.Member) bool { return x.ID == m.Self.ID && x.Kind != protocol.KindLearner }
 	if !slices.ContainsFunc(members.Learners, waits) || members.Changing() {
 		return
 	}
@@ -267,7 +266,7 @@ func (p *Policy) requestVote(now protocol.Time) {
 		m.RequestCheckpoint()
 	}
 	if request {
-		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.self.ID)})
+		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.Self.ID)})
 	}
 }
 

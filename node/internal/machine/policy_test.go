@@ -17,7 +17,7 @@ func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {
 	m := newTestMachine(t)
 	m.List, m.caughtUpAt = list.New(list.Options{Members: members}), 1
 	for id, want := range map[protocol.NodeID]bool{1: true, 2: false, 3: false} {
-		m.self.ID = id
+		m.Self.ID = id
 		m.configure(1)
 		m.Policy.observe()
 		if got := m.Policy.member.Fit(1); got != want {
@@ -51,9 +51,9 @@ func linkedMachine(t *testing.T, voters []protocol.Member) *Machine {
 	m.configure(1)
 	table := &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
 	server := m.Set
-	server.Proposer = proposer.New(proposer.Config{Self: m.self, Quorum: m.voters.All(), Pins: m.Pins}, proposer.Restored{}, m.List)
-	m.Links = links.NewMonitor(table, links.Server{Set: &server, ID: m.self.ID})
-	m.Links.Configure(reportedAt, m.voters, nil)
+	server.Proposer = proposer.New(proposer.Config{Self: m.Self, Quorum: m.Voters.All(), Pins: m.Pins}, proposer.Restored{}, m.List)
+	m.Links = links.NewMonitor(table, links.Server{Set: &server, ID: m.Self.ID})
+	m.Links.Configure(reportedAt, m.Voters, nil)
 	return m
 }
 

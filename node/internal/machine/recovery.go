@@ -128,8 +128,7 @@ func (m *Machine) askForCheckpoints(now protocol.Time) {
 		return
 	}
 	m.required.askAt = now.Add(askCheckpointsEvery)
-	members := m.List.Members()
-	for _, peer := range m.peers(&members) {
+	for _, peer := range m.Peers() {
 		m.out.SendTo(peer, control.CheckpointRequest{Target: peer, Through: m.witness.next.applied}.Encode())
 	}
 }

@@ -44,7 +44,7 @@ func (m *Machine) tickAge(now protocol.Time) {
 // Propose submits a command of the policy, once. If it is lost, the next one replaces it.
 func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 	if m.Proposer != nil {
-		m.Proposer.Step(now, m.self, c, &m.out)
+		m.Proposer.Step(now, m.Self, c, &m.out)
 	} else {
 		m.out.Send(protocol.GroupProposers, c)
 	}
@@ -54,12 +54,12 @@ func (m *Machine) Propose(now protocol.Time, c *protocol.Retain) {
 func (m *Machine) trims() bool { return features.Enabled(m.List, version.Retention) }
 
 // Tidies reports whether the store may have trimmed chunks to drop.
-func (m *Machine) Tidies() bool { return m.keepsEntries() && (m.trims() || m.fetchedFloor != 0) }
+func (m *Machine) Tidies() bool { return m.KeepsEntries() && (m.trims() || m.fetchedFloor != 0) }
 
 // Sweeps reports whether this process determines the trims that need the list's
 // chunks. A proposer of the multicast roles has none, so each acceptor does.
 func (m *Machine) Sweeps() bool {
-	return m.trims() && m.Acceptor != nil && m.keepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
+	return m.trims() && m.Acceptor != nil && m.KeepsEntries() && (m.Proposer == nil || m.Proposer.Leading())
 }
 
 // newcomers describes the checkpoint for processes that have applied nothing yet.
@@ -79,7 +79,7 @@ const (
 // request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
 // value, and an earlier release, which would skip these commands, cannot read it.
 func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
-	if a.Span.First != 1 || a.Target != m.self.Peer || m.ClusterVersion() == version.V1 || !m.keepsEntries() {
+	if a.Span.First != 1 || a.Target != m.Self.Peer || m.ClusterVersion() == version.V1 || !m.KeepsEntries() {
 		return false
 	}
 	n := &m.newcomers
@@ -156,7 +156,7 @@ func (m *Machine) takeFront(head []byte) error {
 // dropBelow requires a checkpoint that drops the chunks below the floor of a peer's list, and reports whether that is higher.
 // A decided trim is never undone.
 func (m *Machine) dropBelow(floor uint64) bool {
-	if !m.keepsEntries() || floor <= max(m.List.Front().Floor, m.fetchedFloor) {
+	if !m.KeepsEntries() || floor <= max(m.List.Front().Floor, m.fetchedFloor) {
 		return false
 	}
 	m.fetchedFloor = floor
@@ -166,7 +166,7 @@ func (m *Machine) dropBelow(floor uint64) bool {
 
 // FirstKept returns the index of the first value that the next checkpoint keeps. It is beyond the front of the list after dropBelow.
 func (m *Machine) FirstKept() uint64 {
-	dropped := min(m.fetchedFloor, m.chunkCount(m.List.Length()))
+	dropped := min(m.fetchedFloor, m.ChunkCount(m.List.Length()))
 	if dropped <= m.List.Front().Floor {
 		return m.List.Front().First
 	}

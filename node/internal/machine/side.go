@@ -25,7 +25,7 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	m.leaderDecided = max(m.leaderDecided, h.Decided)
 	m.leaderHeard = true
 	m.Meter.Heartbeat(now, h.Ballot)
-	if h.Ballot.Proposer != m.self.ID {
+	if h.Ballot.Proposer != m.Self.ID {
 		m.copiedAt = now
 	}
 	if m.List.Applied() >= h.Decided {
@@ -37,7 +37,7 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 }
 
 // intercept passes a message to the side protocol that handles it. It
-// returns false if the message must go on to the cores. hasRoom is as for stepCores.
+// returns false if the message must go on to the cores. hasRoom is as for StepCores.
 func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protocol.Message, hasRoom bool) (done bool) {
 	switch msg := msg.(type) {
 	// Messages for the cores, which a side protocol may refuse, answer, or pass on itself:
@@ -65,7 +65,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 	case *protocol.ReadAt:
 		m.onReadAt(now, msg)
 	case *protocol.Fetch:
-		if serves := msg.Target == m.self.Peer && m.witness == nil; serves {
+		if serves := msg.Target == m.Self.Peer && m.witness == nil; serves {
 			m.prepareFor(msg)
 			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
 		}
@@ -84,7 +84,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 
 // onReadAt takes a leader's answer to a linearizable read (rule 12).
 func (m *Machine) onReadAt(now protocol.Time, r *protocol.ReadAt) {
-	if r.Target != m.self.Peer {
+	if r.Target != m.Self.Peer {
 		return
 	}
 	m.lastRead = *r
@@ -103,10 +103,10 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 	}
 	// Nor must an acceptor or a learner, which ask the next peer. A proposer needs only the head, and may find it nowhere else.
 	needsChunks := from.Role == protocol.RoleAcceptor || from.Role == protocol.RoleLearner
-	if lacksChunks && needsChunks && a.Target == m.self.Peer {
+	if lacksChunks && needsChunks && a.Target == m.Self.Peer {
 		return true
 	}
-	refused := m.refuseReplay(now, from, a) || a.Target == m.self.Peer && m.maySkip(from, m.ClusterVersion())
+	refused := m.refuseReplay(now, from, a) || a.Target == m.Self.Peer && m.maySkip(from, m.ClusterVersion())
 	if refused {
 		if awaitsAnswer := isServer && m.Links.Reports(from.ID); awaitsAnswer {
 			m.out.SendTo(from.Peer, &protocol.Decided{})

@@ -72,7 +72,7 @@ func (m *Machine) Stranded() bool { return m.space.stranded }
 // LowDisks returns the members whose disks are nearly full. The leader knows all
 // of them. Another server knows only its own disk, because heartbeats name none.
 func (m *Machine) LowDisks() []protocol.Member {
-	low := map[protocol.NodeID]bool{m.self.ID: m.space.low}
+	low := map[protocol.NodeID]bool{m.Self.ID: m.space.low}
 	for _, f := range m.Followers() {
 		low[f.ID] = low[f.ID] || f.Low
 	}
@@ -86,12 +86,12 @@ func (s *space) hasAllowance() bool { return s.taken < s.free/allowanceShare }
 
 // step handles a message before the cores do. It reports whether the learner or the fetcher may have it.
 func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg protocol.Message) bool {
-	limited := s.low && m.keepsEntries()
+	limited := s.low && m.KeepsEntries()
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		s.leader = from
 		s.full = msg.Full
-		if s.full && m.self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
+		if s.full && m.Self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
 			s.raiseTrimPoint(m, msg.Ballot)
 		}
 		needed := s.full || m.Recovering()
@@ -136,7 +136,7 @@ func (s *space) take(bytes int) bool {
 
 // relieve is what a leading list server does for a member that is below its reserve.
 func (s *space) relieve(m *Machine, member protocol.Peer) {
-	if floor := m.List.Front().Floor; floor > 0 && member != m.self.Peer {
+	if floor := m.List.Front().Floor; floor > 0 && member != m.Self.Peer {
 		m.out.SendTo(member, control.Floor{Chunk: floor}.Encode())
 	}
 	s.raiseTrimPoint(m, m.Ballot())
@@ -155,7 +155,7 @@ func (s *space) raiseTrimPoint(m *Machine, leader protocol.Ballot) {
 // all that keep the list. Clients get no refusal, so a Heartbeat reports why they wait, and when that ends.
 func (s *space) announce(now protocol.Time, m *Machine) {
 	due := now >= s.announceAt || s.full != s.announcedFull
-	if !due || m.self.Role != protocol.RoleProposer || !m.Leading() {
+	if !due || m.Self.Role != protocol.RoleProposer || !m.Leading() {
 		return
 	}
 	if floor := m.List.Front().Floor; floor > 0 {
@@ -180,7 +180,7 @@ func (s *space) hearFloor(now protocol.Time, m *Machine, from protocol.Sender, f
 // stands still, to become able to promise again (rule 14), and to complete the calls that were in flight when the disk filled.
 func (s *space) endTurn(now protocol.Time, m *Machine) {
 	paused := false
-	if s.low && m.keepsEntries() {
+	if s.low && m.KeepsEntries() {
 		hasCalls := m.Frontend != nil && !m.Frontend.Idle()
 		wanted := s.full || m.Recovering() || s.hadRoom && !s.stranded && hasCalls
 		paused = !wanted || !s.hasAllowance()

@@ -72,7 +72,7 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 func TestAnAcceptorWithoutItsChunksIsASourceOnlyForProposers(t *testing.T) {
 	m := newTestMachine(t)
 	m.dropBelow(3)
-	ask := &protocol.Ask{Target: m.self.Peer, Span: protocol.Span{First: 1, Last: 1}}
+	ask := &protocol.Ask{Target: m.Self.Peer, Span: protocol.Span{First: 1, Last: 1}}
 	for role, want := range map[protocol.Role]bool{protocol.RoleAcceptor: true, protocol.RoleLearner: true, protocol.RoleProposer: false} {
 		if refused := m.interceptAsk(1, protocol.Sender{Peer: protocol.Peer{Role: role, ID: 9}}, ask); refused != want {
 			t.Errorf("request of a %s refused: %t, want %t", role, refused, want)

@@ -15,7 +15,7 @@ import (
 	"paxos/storage"
 )
 
-// Parts are the components of a machine. Learner, Fetcher, List and Pins are always set. Version 0 is the latest.
+// Parts are the components of a machine. Self, Learner, Fetcher, List and Pins are always set. Version 0 is the latest.
 // New shares the parts with the side protocols, so none may be replaced afterwards.
 type Parts struct {
 	cores.Set
@@ -31,11 +31,9 @@ type Parts struct {
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
 	Chunks        *compare.Chunks     // nil: the list is not compared with those of others
 
-	SessionsOnly bool              // the list keeps no entries
-	WitnessHead  []byte            // of the restored checkpoint; nil: this process is not a witness
-	Images       bool              // an image of the caller's state machine may replace the front of the list
-	OwnImage     func() Image      // returns the newest image of this node; nil: images are fetched whole
-	Seeds        []protocol.NodeID // servers to query in addition to the members in the list
+	WitnessHead []byte       // of the restored checkpoint; nil: this process is not a witness
+	Images      bool         // an image of the caller's state machine may replace the front of the list
+	OwnImage    func() Image // returns the newest image of this node; nil: images are fetched whole
 
 	PolicyConfig PolicyConfig
 
@@ -58,7 +56,6 @@ const InstanceCost = 128
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
 	Parts
-	self protocol.Sender
 
 	// The gate, and the side protocols that the runtime also uses:
 	Gate     *gate.Gate
@@ -80,7 +77,6 @@ type Machine struct {
 	lastRead      protocol.ReadAt   // the last answer to a Read of this process
 
 	// The members:
-	voters      protocol.Membership                       // as in the applied list
 	newMembers  bool                                      // the members have changed since TakeMembers
 	dismissed   bool                                      // this process was removed, although its list may not show that
 	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see Activity
@@ -135,7 +131,3 @@ type Image struct {
 	Generation uint32
 	Digests    []byte // of its pieces; nil: it has none
 }
-
-// keepsEntries reports whether the machine keeps the list's entries, and
-// not only its sessions and members, which are all that a proposer needs.
-func (m *Machine) keepsEntries() bool { return !m.SessionsOnly }

@@ -19,7 +19,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 // Step passes a message to every part that it concerns: the gate, the side protocols, and the cores.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
 	// A process that acts as an earlier version drops what that version cannot decode. Its own messages are never encoded.
-	if decoded := from == m.self || m.Version.Decodes(msg); !decoded {
+	if decoded := from == m.Self || m.Version.Decodes(msg); !decoded {
 		return
 	}
 
@@ -45,21 +45,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	}
 
 	// The cores. At a list server, a Submit has reached the proposer through intercept instead.
-	m.stepCores(now, from, msg, hasRoom)
-}
-
-// stepCores passes a message to the three roles of Paxos. Each ignores what does not concern it.
-// hasRoom is false if the disk is too full for the values in the message.
-func (m *Machine) stepCores(now protocol.Time, from protocol.Sender, msg protocol.Message, hasRoom bool) {
-	if m.Acceptor != nil {
-		m.Acceptor.Step(now, from, msg, &m.out)
-	}
-	if m.Proposer != nil {
-		m.Proposer.Step(now, from, msg, &m.out)
-	}
-	if hasRoom { // the acceptor abstains by itself
-		m.Learner.Step(now, from, msg, &m.out)
-	}
+	m.StepCores(now, from, msg, hasRoom, &m.out)
 }
 
 // stepOwnMessages passes this process's own messages to those of its parts
@@ -74,17 +60,17 @@ func (m *Machine) stepOwnMessages(now protocol.Time) {
 	// A step may add further messages, so the length is read again each time.
 	for ; m.stepped < len(m.out.Now); m.stepped++ {
 		s := m.out.Now[m.stepped]
-		m.Meter.Sent(now, m.self.ID, s.Msg)
-		forAnotherPeer := s.Only != (protocol.Peer{}) && s.Only != m.self.Peer
+		m.Meter.Sent(now, m.Self.ID, s.Msg)
+		forAnotherPeer := s.Only != (protocol.Peer{}) && s.Only != m.Self.Peer
 		switch {
 		case s.To == protocol.GroupClients, forAnotherPeer:
 		case m.Combined():
-			m.Step(now, m.self, s.Msg)
+			m.Step(now, m.Self, s.Msg)
 		default:
 			switch s.Msg.(type) {
 			case *protocol.Accept, *protocol.Heartbeat:
-				m.space.step(now, m, m.self, s.Msg)
-				m.Learner.Step(now, m.self, s.Msg, &m.out)
+				m.space.step(now, m, m.Self, s.Msg)
+				m.Learner.Step(now, m.Self, s.Msg, &m.out)
 			}
 		}
 	}

@@ -16,7 +16,7 @@ func (p *Policy) TransferLeadership(now protocol.Time, to protocol.NodeID) {
 	case request.Ballot.IsZero():
 	case request.Ballot == m.Ballot():
 		p.beginOffer(now, request)
-	case to != m.self.ID || p.member.Fit(now):
+	case to != m.Self.ID || p.member.Fit(now):
 		m.out.Send(protocol.GroupAcceptors, &request)
 	}
 }
@@ -31,7 +31,7 @@ func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protoc
 	}
 	before := m.Ballot()
 	const hasRoom = true // the message has no values
-	m.stepCores(now, from, t, hasRoom)
+	m.StepCores(now, from, t, hasRoom, &m.out)
 	if b := m.Ballot(); b != before { // only the target takes a new ballot
 		p.member.Named(b)
 	}
@@ -41,7 +41,7 @@ func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protoc
 // to a third one. A server that asks for itself has checked that it is fit.
 func (p *Policy) needsOffer(from protocol.NodeID, t *protocol.TransferLeadership) bool {
 	m := p.m
-	return m.Links != nil && t.Ballot == m.Ballot() && from != m.self.ID && from != t.Target
+	return m.Links != nil && t.Ballot == m.Ballot() && from != m.Self.ID && from != t.Target
 }
 
 func (p *Policy) beginOffer(now protocol.Time, request protocol.TransferLeadership) {
@@ -53,7 +53,7 @@ func (p *Policy) beginOffer(now protocol.Time, request protocol.TransferLeadersh
 func (p *Policy) completeOffer(now protocol.Time, from protocol.NodeID) {
 	m := p.m
 	link := m.Links.To(from)
-	if link == nil || !p.offer.Open(now, m.Proposer.LeaderBallot()) || !protocol.HasMember(p.leaders, from) {
+	if link == nil || !p.offer.Open(now, m.Proposer.LeaderBallot()) || !protocol.HasMember(p.m.FullVoters, from) {
 		return
 	}
 	var last *protocol.LinkReport

@@ -82,9 +82,9 @@ func (m *Machine) onTrimReport(now protocol.Time, from protocol.NodeID, ack *pro
 	case i < 0:
 	case m.witness != nil:
 		m.witness.others[from] = trimReport{trim: trim, at: now, low: ack.Low}
-	case voters[i].Kind == protocol.KindWitness && protocol.HasMember(voters, m.self.ID):
+	case voters[i].Kind == protocol.KindWitness && protocol.HasMember(voters, m.Self.ID):
 		m.witnessTrim = max(m.witnessTrim, trim)
-	case from != m.self.ID && trim >= m.witnessTrim:
+	case from != m.Self.ID && trim >= m.witnessTrim:
 		m.copiedAt = now
 	}
 }

@@ -71,7 +71,7 @@ func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 		m := newTestMachine(t)
 		var err error
 		restored := acceptor.Restored{Promised: protocol.Ballot{Round: 1, Proposer: 2}, Recovering: recovering}
-		m.Acceptor, err = acceptor.New(acceptor.Config{Self: m.self, Pins: m.Pins}, restored)
+		m.Acceptor, err = acceptor.New(acceptor.Config{Self: m.Self, Pins: m.Pins}, restored)
 		must(t, err)
 		m.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1, Kind: protocol.KindWitness}, {ID: 2}, {ID: 3}})})
 		m.List.Apply(1, commands(1, 1), &protocol.Effects{})
