@@ -163,7 +163,7 @@ func (b *background) offerRepair() bool {
 // beginCheckpoint freezes the machine's state, and lets the worker write it.
 func (b *background) beginCheckpoint() {
 	now := b.now()
-	pending := b.machine.Pending() // before Freeze resets it
+	pending := b.machine.Checkpoints.Pending() // before Freeze resets it
 	b.pace.checkpointed(now, pending)
 	j := job{noTransfer: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
 	// Only this goroutine changes the state, and it does so before the records of a change are written.
@@ -193,7 +193,7 @@ func (b *background) write(j job) {
 // decisions, so that memory stays bounded (rule 8). Messages that arrive
 // meanwhile wait in the socket buffers, or are lost and retransmitted.
 func (b *background) waitForCheckpoint(ctx context.Context) error {
-	for b.checkpointing && b.machine.Pending() >= 2*b.limits.Threshold {
+	for b.checkpointing && b.machine.Checkpoints.Pending() >= 2*b.limits.Threshold {
 		if b.machine.Policy.Watch(b.now()) != health.DiskStalled {
 			b.o.Probe.waitsForDisk()
 		}

@@ -141,10 +141,10 @@ func (m *Machine) LeaderDecided() (decided protocol.Instance, heard bool) {
 func (m *Machine) TakeMembers() (members list.Members, changed bool) { return m.inner.TakeMembers() }
 
 // Pending returns the bytes of values applied since the last freeze.
-func (m *Machine) Pending() uint64 { return m.inner.Pending() }
+func (m *Machine) Pending() uint64 { return m.inner.Checkpoints.Pending() }
 
 // Logged returns the bytes of records logged since the last freeze.
-func (m *Machine) Logged() uint64 { return m.inner.Logged() }
+func (m *Machine) Logged() uint64 { return m.inner.Checkpoints.Logged() }
 
 // TakeChunks removes and returns the fetched chunks and pieces of an image.
 func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) {

@@ -52,8 +52,8 @@ func TestALearnerWithAHangingDatabaseStaysSmall(t *testing.T) {
 	c.submit(1, numbered("a value that is a little longer than others", 20000))
 	cancel()
 	must(t, <-ended)
-	if limit := 2*r.background.limits.Threshold + maxTurnBytes; r.machine.Pending() > limit {
-		t.Errorf("%d bytes wait for the checkpoint; want at most %d", r.machine.Pending(), limit)
+	if limit := 2*r.background.limits.Threshold + maxTurnBytes; r.machine.Checkpoints.Pending() > limit {
+		t.Errorf("%d bytes wait for the checkpoint; want at most %d", r.machine.Checkpoints.Pending(), limit)
 	}
 	close(release)
 	if err := r.stop(nil); err != nil {
@@ -160,7 +160,7 @@ func TestLeadersThatComeAndGoDoNotFillTheLog(t *testing.T) {
 	}
 	cancel()
 	must(t, <-ended)
-	if pending := r.machine.Pending(); pending >= r.background.limits.Threshold {
+	if pending := r.machine.Checkpoints.Pending(); pending >= r.background.limits.Threshold {
 		t.Errorf("%d bytes decided since the last checkpoint, want fewer than %d", pending, r.background.limits.Threshold)
 	}
 	if st := r.store.Stats(); st.Checkpoints == 0 {

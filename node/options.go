@@ -9,7 +9,7 @@ import (
 	"paxos/internal/base/histogram"
 	"paxos/internal/folder/datadir"
 	"paxos/list"
-	"paxos/node/internal/machine"
+	"paxos/node/internal/checkpoints"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/transport"
@@ -249,5 +249,5 @@ func (o *Options) checkpointThreshold() uint64 {
 	if o.Witness { // its votes wait for the other voters' checkpoints, too
 		votes, open = votes/2, open/2
 	}
-	return uint64(max(min(wanted, votes, open*machine.InstanceCost, 2*b.Cache), 1))
+	return uint64(max(min(wanted, votes, open*checkpoints.InstanceCost, 2*b.Cache), 1))
 }

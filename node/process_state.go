@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"paxos/list"
+	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/frontend"
-	"paxos/node/internal/machine"
 	"paxos/protocol"
 )
 
@@ -74,7 +74,7 @@ func (p *Process) Sizes() []Bound {
 		Bound{"undelivered values", l.HeldBytes, held + maxBallots*p.loop.sizes.Value},
 		Bound{"recent decisions", l.CacheBytes, 2 * budgets.Cache},
 		// A turn may apply everything that was held before the loop waits for the checkpoint.
-		Bound{"applied since the checkpoint began", int(m.Pending()), 2*int(p.loop.background.limits.Threshold) + 2*held + ahead*machine.InstanceCost},
+		Bound{"applied since the checkpoint began", int(m.Checkpoints.Pending()), 2*int(p.loop.background.limits.Threshold) + 2*held + ahead*checkpoints.InstanceCost},
 		Bound{"sessions (count)", m.List.Sessions(), protocol.MaxSessions})
 	if m.Proposer != nil {
 		s := m.Proposer.Stats()

@@ -74,10 +74,10 @@ func (s *published) publish(m *machine.Machine) {
 	last := s.view.Load()
 	sameList := last != nil && last.applied == m.List.Applied()
 	// A view from before a checkpoint would keep its chunks in memory for as long as the list is idle.
-	if sameList && last.checkpoint == m.LastCheckpoint() {
+	if sameList && last.checkpoint == m.Checkpoints.Last() {
 		return
 	}
-	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), checkpoint: m.LastCheckpoint(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
+	s.view.Store(&publishedView{View: m.List.View(), applied: m.List.Applied(), checkpoint: m.Checkpoints.Last(), members: m.List.Members(), front: m.List.Front(), values: m.List.Values()})
 	if sameList {
 		return
 	}

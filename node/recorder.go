@@ -33,7 +33,7 @@ func (r *recorder) deadline() protocol.Time {
 
 // leavesToCheckpoint reports whether a checkpoint is being written, or about to begin.
 func (r *recorder) leavesToCheckpoint() bool {
-	return r.background.checkpointing || r.machine.Pending() >= r.background.limits.Threshold
+	return r.background.checkpointing || r.machine.Checkpoints.Pending() >= r.background.limits.Threshold
 }
 
 // await waits until the store has all that was applied before the call, so that an inspection shows

@@ -62,7 +62,7 @@ func (b *background) offerTidy() bool {
 		return false
 	}
 	if m.List.Front().Floor > b.store.Images().Kept { // only a checkpoint lets the chunks go
-		m.RequestCheckpoint()
+		m.Checkpoints.Request()
 	}
 	b.store.LimitLog(logLimit(m.List.Front().Policy))
 	b.tidying.running, b.tidying.last = true, true

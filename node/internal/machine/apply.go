@@ -41,7 +41,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	}
 	if mayDropEntries := m.effects.Retained && m.KeepsEntries(); mayDropEntries {
 		// A checkpoint frees the space, and shows the trim to new processes.
-		m.required.through = d.Instance
+		m.Checkpoints.Request()
 		m.newcomers.through = d.Instance
 	}
 	m.Comparer.ReportChunks(&m.out)
@@ -49,7 +49,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	if m.Watch.Applied != nil {
 		m.Watch.Applied(d.Instance, d.Value)
 	}
-	m.appliedBytes += uint64(len(d.Value)) + InstanceCost
+	m.Checkpoints.CountValue(d.Value)
 	// The cores must have the new voters before they hear of this instance, which lets them go on to later ones (rule 13).
 	if m.effects.Members {
 		m.configure(now)

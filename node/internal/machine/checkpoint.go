@@ -18,16 +18,6 @@ type Frozen struct {
 // chunks returns how many chunks are durable once f is.
 func (f *Frozen) chunks() uint64 { return f.length / protocol.ChunkEntries }
 
-// Pending returns the bytes of values applied since the last freeze.
-func (m *Machine) Pending() uint64 { return m.appliedBytes }
-
-// Logged returns the bytes of records logged since the last freeze. They exceed Pending when
-// leaders change, because each new leader has all instances above the trim points accepted again.
-func (m *Machine) Logged() uint64 { return m.loggedBytes }
-
-// LastCheckpoint returns the instance of the last durable checkpoint.
-func (m *Machine) LastCheckpoint() protocol.Instance { return m.checkpoint }
-
 // Limits bound what may wait for a checkpoint.
 type Limits struct {
 	Threshold uint64 // bytes of values between two checkpoints
@@ -35,22 +25,16 @@ type Limits struct {
 	Open      int    // instances above its trim point
 }
 
-// logFactor bounds the log (rule 8): a checkpoint starts when the records
-// logged since the last one reach logFactor times the checkpoint threshold.
-// With a stable leader, they are about as large as the threshold.
-const logFactor = 4
-
 // CheckpointDue reports whether it is time for a checkpoint. If so, the caller must Freeze the machine.
 func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
-	due := m.Pending() >= limits.Threshold || m.checkpoint < m.required.through
+	due := m.Checkpoints.ListDue(limits.Threshold)
 	wanted := m.wantsCheckpoint()
 	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
 		urgent := wanted || m.votesFull(limits) || m.recoveredAt(m.List.Applied())
 		due = m.advanceWitness(now, due, urgent)
 		wanted = false
 	}
-	logTooLong := m.Logged() >= logFactor*limits.Threshold
-	return due || wanted || m.required.now || logTooLong
+	return due || wanted || m.Checkpoints.WriteDue(limits.Threshold)
 }
 
 // votesFull reports whether three quarters of the space for votes are used.
@@ -59,18 +43,14 @@ func (m *Machine) votesFull(limits Limits) bool {
 	return m.Acceptor.Stats().Bytes >= limits.VoteBytes/4*3 || open >= protocol.Instance(limits.Open/4*3)
 }
 
-// RequestCheckpoint makes a checkpoint due, unless the last one has everything that is applied.
-func (m *Machine) RequestCheckpoint() { m.required.through = m.List.Applied() }
-
 // Freeze returns a view of the current state. covers is the end of the durable part of the
 // log at this moment. The state reflects at least that part, so replay may start there.
 func (m *Machine) Freeze(covers storage.Position) *Frozen {
-	m.required.now = false
+	m.Checkpoints.Began()
 	if m.witness != nil {
 		return m.freezeWitness(covers)
 	}
-	m.appliedBytes = 0
-	m.loggedBytes = 0
+	m.Checkpoints.HeadTaken()
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: m.List.Length()}
 	f.Checkpoint.Applied = m.List.Applied()
 	f.Checkpoint.Recovered = m.recoveredAt(m.List.Applied())
@@ -101,7 +81,7 @@ func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 func (m *Machine) Checkpointed(f *Frozen) {
 	// The list may have moved on since the freeze, but only the frozen state is durable.
 	applied := f.Checkpoint.Applied
-	m.checkpoint = applied
+	m.Checkpoints.Durable(applied)
 	m.obsolete.checkpointed(f)
 	m.List.Checkpointed(f.chunks())
 	f.Closed = nil // do not keep the values alive
@@ -123,7 +103,6 @@ func (m *Machine) Checkpointed(f *Frozen) {
 
 // freezeWitness is Freeze for a witness. Without a new head, the checkpoint only shortens the log.
 func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
-	m.loggedBytes = 0
 	f := &Frozen{Checkpoint: m.durableState(covers)}
 	f.Checkpoint.Applied = m.witness.durable.applied
 	f.Checkpoint.Head = m.witness.durable.bytes
@@ -150,17 +129,10 @@ func (m *Machine) wantsCheckpoint() bool {
 	return settlesChange || replacesWitnessVotes
 }
 
-// restBytes is the size of the values that a sleeping server keeps in memory, at most, instead of a checkpoint.
-const restBytes = 64 << 10
-
 // Rest releases memory that a sleeping server does not need. Values stay until they are in a
 // checkpoint (rule 7), so it may request one. It then returns true, and must be called again later.
 func (m *Machine) Rest() (requested bool) {
 	m.Learner.DropCache()
 	m.Frontend.Rest()
-	if m.Pending() < restBytes || m.required.through == m.List.Applied() {
-		return false
-	}
-	m.RequestCheckpoint()
-	return true
+	return m.Checkpoints.Rest()
 }

@@ -54,8 +54,8 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()
 		return m.lacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
-		if msg.Target == m.Self.Peer && m.witness == nil && msg.Through > m.checkpoint && msg.Through <= m.List.Applied() {
-			m.required.through = m.List.Applied()
+		if msg.Target == m.Self.Peer && m.witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {
+			m.Checkpoints.Request()
 		}
 	}
 	return false

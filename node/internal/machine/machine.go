@@ -7,8 +7,8 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
-	"paxos/internal/core/logged"
 	"paxos/internal/core/version"
+	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/gate"
@@ -20,9 +20,10 @@ import (
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
-	m := &Machine{Parts: p, checkpoint: p.List.Applied()}
+	m := &Machine{Parts: p}
+	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
 	if p.WitnessHead != nil {
-		m.witness = &witness{durable: listHead{applied: m.checkpoint, bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
+		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
 	if p.LinkTable != nil {
 		m.Links = links.NewMonitor(p.LinkTable, links.Server{
@@ -188,9 +189,7 @@ func (m *Machine) ResetOutput() {
 	if held := m.out.TakeHeld(); !held.Empty() {
 		panic("rule 1: messages that wait for the disk were left behind")
 	}
-	for _, rec := range m.out.Records {
-		m.loggedBytes += uint64(logged.Bytes(rec))
-	}
+	m.Checkpoints.CountRecords(m.out.Records)
 	clear(m.out.Now) // do not keep the values alive
 	clear(m.out.Records)
 	m.out.Now = m.out.Now[:0]

@@ -9,7 +9,7 @@ import (
 // Turns that cast many votes are rare. The values left in the arrays, up
 // to one or two megabytes, would stay in memory until the next such turn.
 func TestAnOutputHoldsNothingOfTheTurnBefore(t *testing.T) {
-	m := &Machine{}
+	m := newTestMachine(t)
 	m.out.Send(protocol.GroupAcceptors, &protocol.Accept{Value: make(protocol.Value, 100)})
 	m.out.Records = append(m.out.Records, &protocol.Voted{Vote: protocol.Vote{Value: make(protocol.Value, 100)}})
 	m.ResetOutput()

@@ -263,7 +263,7 @@ func (p *Policy) requestVote(now protocol.Time) {
 	}
 	request, checkpoint := p.member.Promote(now, copied)
 	if checkpoint {
-		m.RequestCheckpoint()
+		m.Checkpoints.Request()
 	}
 	if request {
 		m.out.Send(protocol.GroupProposers, &protocol.Reconfigure{Change: membership.Promotion(&members, m.Self.ID)})
@@ -271,7 +271,7 @@ func (p *Policy) requestVote(now protocol.Time) {
 }
 
 // SetRoom records whether the free space, which has just been measured, is enough for a new voter.
-func (p *Policy) SetRoom(enough bool) { p.member.SetRoom(enough, p.m.checkpoint) }
+func (p *Policy) SetRoom(enough bool) { p.member.SetRoom(enough, p.m.Checkpoints.Last()) }
 
 // WantsRoom reports whether a promotion waits only for another call of SetRoom.
-func (p *Policy) WantsRoom() bool { return p.member.WantsRoom(p.m.checkpoint) }
+func (p *Policy) WantsRoom() bool { return p.member.WantsRoom(p.m.Checkpoints.Last()) }

@@ -80,16 +80,10 @@ func (m *Machine) recoveredAt(i protocol.Instance) bool {
 	return m.Recovering() && m.recovery.settled && i >= m.recovery.through
 }
 
-// requiredCheckpoint is a checkpoint that is needed although little may have been applied since the last one.
-type requiredCheckpoint struct {
-	now     bool              // one must begin, even if it has no later instance than the last one
-	through protocol.Instance // one must reach this instance
-	askAt   protocol.Time     // when a witness next asks the other voters for theirs
-}
-
 // requireCheckpoint makes this process write a checkpoint of all that it has applied.
 func (m *Machine) requireCheckpoint() {
-	m.required.now, m.required.through = true, m.List.Applied()
+	m.Checkpoints.Force()
+	m.Checkpoints.Request()
 }
 
 // ReplaceLog requests a checkpoint after which no start reads the log that was written so far.
@@ -99,7 +93,7 @@ func (m *Machine) ReplaceLog() {
 	if m.Acceptor != nil {
 		covered := m.List.Applied()
 		if m.witness != nil {
-			covered = m.checkpoint
+			covered = m.Checkpoints.Last()
 		}
 		for _, vote := range m.Acceptor.VotesAbove(covered) {
 			m.out.Persist([]protocol.Record{&protocol.Voted{Vote: vote}})
@@ -110,24 +104,15 @@ func (m *Machine) ReplaceLog() {
 	m.logState()
 }
 
-// prepareFor requires a checkpoint if a peer asks for a chunk that this process has
-// only in memory. The peer then gets it when it asks again, even if the cluster is idle.
-func (m *Machine) prepareFor(f *protocol.Fetch) {
-	view := m.List.View()
-	if f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries {
-		m.required.through = m.List.Applied()
-	}
-}
-
 // askCheckpointsEvery is the interval between two requests of a witness for checkpoints.
 const askCheckpointsEvery = 500 * time.Millisecond
 
 // askForCheckpoints makes the other voters write the checkpoints for which a required one of the witness waits.
 func (m *Machine) askForCheckpoints(now protocol.Time) {
-	if m.witness == nil || m.witness.next == nil || m.checkpoint >= m.required.through || now < m.required.askAt {
+	if m.witness == nil || m.witness.next == nil || !m.Checkpoints.Requested() || now < m.witness.askAt {
 		return
 	}
-	m.required.askAt = now.Add(askCheckpointsEvery)
+	m.witness.askAt = now.Add(askCheckpointsEvery)
 	for _, peer := range m.Peers() {
 		m.out.SendTo(peer, control.CheckpointRequest{Target: peer, Through: m.witness.next.applied}.Encode())
 	}

@@ -84,16 +84,17 @@ func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *proto
 	}
 	n := &m.newcomers
 	if now >= n.endAt {
-		n.through, m.required.through = m.List.Applied(), m.List.Applied()
+		n.through = m.List.Applied()
+		m.Checkpoints.Request()
 	}
-	if m.checkpoint < n.through || now >= n.endAt {
+	if m.Checkpoints.Last() < n.through || now >= n.endAt {
 		n.endAt = now.Add(newcomersWithin)
 		if from.Role == protocol.RoleServer {
 			n.endAt = now.Add(newServersWithin)
 		}
 	}
-	if m.checkpoint >= n.through {
-		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.checkpoint, Applied: m.List.Applied()})
+	if m.Checkpoints.Last() >= n.through {
+		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.Checkpoints.Last(), Applied: m.List.Applied()})
 	}
 	return true
 }
@@ -160,7 +161,7 @@ func (m *Machine) dropBelow(floor uint64) bool {
 		return false
 	}
 	m.fetchedFloor = floor
-	m.required.now = true
+	m.Checkpoints.Force()
 	return true
 }
 

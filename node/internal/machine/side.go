@@ -66,7 +66,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 		m.onReadAt(now, msg)
 	case *protocol.Fetch:
 		if serves := msg.Target == m.Self.Peer && m.witness == nil; serves {
-			m.prepareFor(msg)
+			m.Checkpoints.PrepareFor(msg)
 			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
 		}
 	case *protocol.Piece:

@@ -6,6 +6,7 @@ import (
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/health"
+	"paxos/node/internal/checkpoints"
 	"paxos/protocol"
 )
 
@@ -115,7 +116,7 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 		bytes := 0
 		for _, d := range msg.Decisions {
 			if d.Instance > m.List.Applied() { // with multicast, it also gets the answers to others
-				bytes += len(d.Value) + InstanceCost
+				bytes += len(d.Value) + checkpoints.InstanceCost
 			}
 		}
 		return !limited || s.take(bytes)
@@ -147,7 +148,7 @@ func (s *space) relieve(m *Machine, member protocol.Peer) {
 func (s *space) raiseTrimPoint(m *Machine, leader protocol.Ballot) {
 	if s.relieved != leader {
 		s.relieved = leader
-		m.RequestCheckpoint()
+		m.Checkpoints.Request()
 	}
 }
 

@@ -6,14 +6,16 @@ import (
 	"time"
 
 	"paxos/internal/core/control"
+	"paxos/node/internal/checkpoints"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 // lowMachine returns a machine below its reserve, whose leader has decided 100 instances.
 func lowMachine(t *testing.T, full bool) *Machine {
 	m := newTestMachine(t)
 	m.Seed(0, []protocol.NodeID{2, 3})
-	m.SetSpace(allowanceShare*InstanceCost, true)
+	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true)
 	hearFull(m, full)
 	return m
 }
@@ -51,7 +53,7 @@ func TestALowMemberCatchesUpOnlyWithinItsAllowance(t *testing.T) {
 	wantApplied(1)
 	m.SetSpace(1<<30, false)
 	turn(m, 1)
-	m.SetSpace(allowanceShare*InstanceCost, true) // each shortage has its own allowance
+	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true) // each shortage has its own allowance
 	wantApplied(2)
 }
 
@@ -59,10 +61,10 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 	m := newTestMachine(t)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
 	turn(m, 1)
-	m.SetSpace(allowanceShare*InstanceCost, true)
+	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true)
 	hearFull(m, true)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
-	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, InstanceCost)})
+	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, checkpoints.InstanceCost)})
 	m.Step(1, acceptorPeer(2), decidedList(2, 2, 1))
 	if turn(m, 1); m.List.Applied() != 2 {
 		t.Errorf("applied %d, want 2", m.List.Applied())
@@ -118,8 +120,10 @@ func TestAnAcceptorOfAFullClusterWritesOneCheckpointForEachLeader(t *testing.T) 
 	for i := protocol.Instance(1); i <= 2; i++ {
 		m.Step(1, acceptorPeer(2), decidedList(i, i, 1))
 		turn(m, 1)
-		if hearFull(m, true); m.required.through != 1 {
-			t.Errorf("after instance %d, a checkpoint must reach %d, want 1", i, m.required.through)
+		hearFull(m, true)
+		if requested := m.Checkpoints.Requested(); requested != (i == 1) {
+			t.Errorf("after instance %d, a checkpoint is requested: %t", i, requested)
 		}
+		m.Checkpointed(m.Freeze(storage.Position{}))
 	}
 }

@@ -3,6 +3,7 @@ package machine
 import (
 	"paxos/internal/core/fetch"
 	"paxos/node/internal/catchup"
+	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/cores"
 	"paxos/node/internal/founding"
@@ -48,10 +49,6 @@ type Watch struct {
 	Checkpointed func(i protocol.Instance)
 }
 
-// InstanceCost is the cost of an instance in addition to its value, in
-// bytes. Because of it, even no-ops eventually lead to a checkpoint.
-const InstanceCost = 128
-
 // Machine is the deterministic half of a node: the same events produce
 // the same output, bit for bit. It is not safe for concurrent use.
 type Machine struct {
@@ -63,6 +60,8 @@ type Machine struct {
 	Comparer *compare.Comparer
 	Links    *links.Monitor // only in list servers
 	Policy   *Policy
+
+	Checkpoints *checkpoints.Schedule
 
 	// This turn:
 	out      protocol.Output
@@ -82,15 +81,11 @@ type Machine struct {
 	learnerAcks map[protocol.NodeID]protocol.HeartbeatAck // the last one of each learner; see Activity
 
 	// The log and the checkpoints:
-	checkpoint   protocol.Instance   // the instance of the last durable checkpoint
-	appliedBytes uint64              // of the values applied since the last freeze
-	loggedBytes  uint64              // of the records since the last freeze
-	decided      []protocol.Decision // applied since the last freeze, if there is an acceptor
-	unlogged     bool                // the log may lack the restored promise or bindings; see logRestored
-	learned      learned
-	required     requiredCheckpoint
-	recovery     recovery
-	space        space
+	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
+	unlogged bool                // the log may lack the restored promise or bindings; see logRestored
+	learned  learned
+	recovery recovery
+	space    space
 
 	// The catch-up from a peer's checkpoint:
 	install      installation

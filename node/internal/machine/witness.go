@@ -23,6 +23,7 @@ type witness struct {
 	next     *listHead // of the next one, which waits for the other voters; nil: none is due
 	others   map[protocol.NodeID]trimReport
 	urgentAt protocol.Time // since when the next checkpoint has been urgent
+	askAt    protocol.Time // when it next asks the other voters for their checkpoints
 }
 
 // listHead is the head of the list at an instance.
@@ -108,7 +109,7 @@ func (m *Machine) advanceWitness(now protocol.Time, due, urgent bool) bool {
 	}
 	if due && w.next == nil {
 		w.next = &listHead{applied: m.List.Applied(), bytes: m.List.AppendHead(nil)}
-		m.appliedBytes = 0
+		m.Checkpoints.HeadTaken()
 	}
 	if w.next == nil || !w.mayForget(now, w.next.applied, m.List.Members().Voters, urgent) {
 		return false

@@ -78,7 +78,7 @@ func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 		now := protocol.Time(time.Minute)
 		m.witness = &witness{others: map[protocol.NodeID]trimReport{2: {trim: 1, at: now}}} // voter 3 is silent
 		m.recovery = recovery{settled: recovering, through: 1}
-		m.required.through = 1
+		m.Checkpoints.Request()
 		if due := m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000}); due != recovering {
 			t.Errorf("recovering: %v; the checkpoint is due: %v", recovering, due)
 		}
