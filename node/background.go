@@ -175,7 +175,7 @@ func (b *background) beginCheckpoint() {
 
 // write passes a checkpoint to the worker, unless it would drop entries that could not be output.
 func (b *background) write(j job) {
-	trimmed := b.machine.FirstKept()
+	trimmed := b.machine.Retention.FirstKept()
 	if j.install { // a peer's list may begin anywhere
 		trimmed = b.machine.List.Length()
 	}

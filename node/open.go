@@ -121,7 +121,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	m := machine.New(p)
 	m.NoteGaps(restored.Gaps)
-	m.NoteDropped(c.store.Images())
+	m.Retention.NoteDropped(c.store.Images(), o.Images)
 	return m, m.Replay(restored.Learned)
 }
 

@@ -39,10 +39,8 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		m.out.Fail(fmt.Errorf("apply instance %s: %w; upgrade this program", d.Instance, err))
 		return
 	}
-	if mayDropEntries := m.effects.Retained && m.KeepsEntries(); mayDropEntries {
-		// A checkpoint frees the space, and shows the trim to new processes.
-		m.Checkpoints.Request()
-		m.newcomers.through = d.Instance
+	if m.effects.Retained {
+		m.Retention.Retained()
 	}
 	m.Comparer.ReportChunks(&m.out)
 	m.Meter.Applied(now, d.Instance, m.List.Length()-before)

@@ -1,12 +1,14 @@
 package machine
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
 	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
+	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -68,6 +70,24 @@ func (m *Machine) takeHead(now protocol.Time, data []byte) {
 		return
 	}
 	m.Fetcher.WantChunks(now, have, need, &m.out)
+}
+
+// takeFront checks the front of a fetched head, which must be ahead of this list.
+func (m *Machine) takeFront(head []byte) error {
+	state, err := list.RestoreState(head, list.Options{SessionsOnly: true})
+	if err != nil {
+		return fmt.Errorf("fetched head: %w", err)
+	}
+	if required := features.ClusterVersion(state); required > m.Version {
+		return fmt.Errorf("the fetched list needs version %d: upgrade this program", required)
+	}
+	own, fetched := m.List.Front(), state.Front()
+	if fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch || m.List.HasBatches() && !state.HasBatches() {
+		return errors.New("the peer has skipped a trim or a batch, so it runs an earlier release: upgrade and rebuild it")
+	}
+	m.install.floor = fetched.Floor
+	m.Retention.DropBelow(fetched.Floor) // the old chunks go before the new ones come, or the disk would need space for both
+	return nil
 }
 
 // MayBeDecided returns the highest instance that may be decided as far as this process knows.

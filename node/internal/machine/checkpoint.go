@@ -59,7 +59,7 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	f.Checkpoint.HeadTail = head.Tail
 	f.Checkpoint.HeadEntries = head.Entries
 	f.Checkpoint.ChunkCount = m.ChunkCount(f.length)
-	f.Checkpoint.Floor = max(m.List.Front().Floor, m.fetchedFloor)
+	f.Checkpoint.Floor = m.Retention.Floor()
 	f.Checkpoint.Decided = m.decided
 	m.decided = nil // the background goroutine owns the slice from here on
 	return f
@@ -82,7 +82,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	// The list may have moved on since the freeze, but only the frozen state is durable.
 	applied := f.Checkpoint.Applied
 	m.Checkpoints.Durable(applied)
-	m.obsolete.checkpointed(f)
+	m.Retention.Checkpointed(&f.Checkpoint, f.length)
 	m.List.Checkpointed(f.chunks())
 	f.Closed = nil // do not keep the values alive
 	f.Checkpoint.Decided = nil

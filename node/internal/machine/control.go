@@ -90,6 +90,6 @@ func (m *Machine) mayReconfigure(from protocol.Sender) bool {
 	if m.Features == nil || from == m.Self {
 		return true
 	}
-	lacksCommands := m.trims() && m.Features.Reports()[from.ID].Machine
+	lacksCommands := m.Retention.Trims() && m.Features.Reports()[from.ID].Machine
 	return m.Features.Admits(from.Peer, m.ClusterVersion(), &m.out) && !lacksCommands
 }

@@ -25,6 +25,5 @@
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
 //   - gauge_pings.go: how multicast proposers measure a limping leader;
 //   - space.go: a list server below its reserve;
-//   - retention.go: trims and policies;
 //   - status.go and card.go: what the runtime reports.
 package machine

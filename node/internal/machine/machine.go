@@ -13,6 +13,7 @@ import (
 	"paxos/node/internal/founding"
 	"paxos/node/internal/gate"
 	"paxos/node/internal/links"
+	"paxos/node/internal/retention"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -22,6 +23,7 @@ func New(p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
 	m := &Machine{Parts: p}
 	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
+	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -111,7 +113,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.recover()
 	m.forwardRequests(now)
 	if m.Proposer != nil {
-		m.tickAge(now)
+		m.Retention.TickAge(now)
 		m.Proposer.Flush(now, &m.out)
 		m.applyAll(now) // a quorum may have lacked only the Accept
 		// That may have released further requests, which need not wait for another turn.

@@ -96,7 +96,7 @@ func (m *Machine) onReadAt(now protocol.Time, r *protocol.ReadAt) {
 // interceptAsk handles a request for decisions, unless the learner may answer it from its memory.
 func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *protocol.Ask) (done bool) {
 	isServer := m.Links != nil
-	lacksChunks := m.fetchedFloor > m.List.Front().Floor
+	lacksChunks := m.Retention.LacksChunks()
 	if isServer && lacksChunks { // the peer must not turn to such a checkpoint
 		m.out.SendTo(from.Peer, &protocol.Decided{})
 		return true
@@ -106,7 +106,7 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 	if lacksChunks && needsChunks && a.Target == m.Self.Peer {
 		return true
 	}
-	refused := m.refuseReplay(now, from, a) || a.Target == m.Self.Peer && m.maySkip(from, m.ClusterVersion())
+	refused := m.Retention.RefuseReplay(now, from, a) || a.Target == m.Self.Peer && m.maySkip(from, m.ClusterVersion())
 	if refused {
 		if awaitsAnswer := isServer && m.Links.Reports(from.ID); awaitsAnswer {
 			m.out.SendTo(from.Peer, &protocol.Decided{})
@@ -119,6 +119,19 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 		return true
 	}
 	return false
+}
+
+// replayFromLog answers a request for decisions that have left the memory. If they were trimmed, the checkpoint
+// is the shorter way. A learner of the multicast roles gets them nevertheless, because it prints each value.
+//
+// The log serves only recent decisions for which this acceptor has voted. Their
+// index is in memory (storage/decided.go), so a restart clears it.
+func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot *protocol.Trimmed) {
+	if m.Retention.Trimmed(span.First) && from.Role != protocol.RoleLearner {
+		m.out.SendTo(from.Peer, forgot)
+		return
+	}
+	m.requests = append(m.requests, FetchRequest{From: from, Span: span, Forgot: forgot})
 }
 
 // settleSideProtocols lets the side protocols act on the list as this turn has left it.

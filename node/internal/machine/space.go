@@ -172,7 +172,7 @@ func (s *space) announce(now protocol.Time, m *Machine) {
 // hearFloor lets a process drop the chunks below a trim that it has not applied. A proposer's store
 // is not bound, so only its heartbeat has shown that the floor is not that of another cluster (rule 10).
 func (s *space) hearFloor(now protocol.Time, m *Machine, from protocol.Sender, floor uint64) {
-	if s.low && from == s.leader && now >= s.floorAt && m.dropBelow(floor) {
+	if s.low && from == s.leader && now >= s.floorAt && m.Retention.DropBelow(floor) {
 		s.floorAt = now.Add(floorEvery)
 	}
 }

@@ -73,7 +73,7 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 
 func TestAnAcceptorWithoutItsChunksIsASourceOnlyForProposers(t *testing.T) {
 	m := newTestMachine(t)
-	m.dropBelow(3)
+	m.Retention.DropBelow(3)
 	ask := &protocol.Ask{Target: m.Self.Peer, Span: protocol.Span{First: 1, Last: 1}}
 	for role, want := range map[protocol.Role]bool{protocol.RoleAcceptor: true, protocol.RoleLearner: true, protocol.RoleProposer: false} {
 		if refused := m.interceptAsk(1, protocol.Sender{Peer: protocol.Peer{Role: role, ID: 9}}, ask); refused != want {
@@ -100,17 +100,17 @@ func TestOnlyAMembersOwnStoreCanReportAFloor(t *testing.T) {
 	m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 2}}, control.Floor{Chunk: 8}.Encode()) // no heartbeat shows its cluster
 	m.Step(1, acceptorPeer(2), control.Floor{Chunk: 3}.Encode())
 	m.Step(2, acceptorPeer(2), control.Floor{Chunk: 4}.Encode()) // too soon for another checkpoint
-	if m.fetchedFloor != 3 {
-		t.Errorf("the floor is %d", m.fetchedFloor)
+	if m.Retention.Floor() != 3 {
+		t.Errorf("the floor is %d", m.Retention.Floor())
 	}
 }
 
 func TestAFloorNeverFallsAndIsOnlyForStoresWithAList(t *testing.T) {
 	m := newTestMachine(t)
-	if !m.dropBelow(3) || m.dropBelow(2) || m.dropBelow(3) {
-		t.Errorf("the floor is %d", m.fetchedFloor)
+	if !m.Retention.DropBelow(3) || m.Retention.DropBelow(2) || m.Retention.DropBelow(3) {
+		t.Errorf("the floor is %d", m.Retention.Floor())
 	}
-	if m.SessionsOnly = true; m.dropBelow(4) {
+	if m.SessionsOnly = true; m.Retention.DropBelow(4) {
 		t.Error("a store without a list has taken a floor")
 	}
 }

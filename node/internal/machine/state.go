@@ -11,6 +11,7 @@ import (
 	"paxos/node/internal/gate"
 	"paxos/node/internal/links"
 	"paxos/node/internal/meter"
+	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
 	"paxos/protocol"
 	"paxos/storage"
@@ -62,6 +63,7 @@ type Machine struct {
 	Policy   *Policy
 
 	Checkpoints *checkpoints.Schedule
+	Retention   *retention.Keeper
 
 	// This turn:
 	out      protocol.Output
@@ -88,14 +90,8 @@ type Machine struct {
 	space    space
 
 	// The catch-up from a peer's checkpoint:
-	install      installation
-	rejected     error  // why the last fetched checkpoint is unusable, until TakeRejected
-	fetchedFloor uint64 // the highest floor of a peer's list; see dropBelow
-
-	// Retention:
-	obsolete  obsolete
-	ageClock  ageClock
-	newcomers newcomers
+	install  installation
+	rejected error // why the last fetched checkpoint is unusable, until TakeRejected
 
 	// Clusters with a witness:
 	witness     *witness          // nil: this process is not a witness

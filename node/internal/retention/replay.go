@@ -1,0 +1,75 @@
+package retention
+
+import (
+	"time"
+
+	"paxos/internal/core/version"
+	"paxos/protocol"
+	"paxos/storage"
+)
+
+// newcomers describes the checkpoint for processes that have applied nothing yet.
+type newcomers struct {
+	through protocol.Instance // it must reach this instance, so that it has the recent trims
+	endAt   protocol.Time     // a later newcomer needs a new one
+}
+
+const (
+	// newcomersWithin is how long one checkpoint serves the processes that arrive.
+	newcomersWithin = time.Second
+	// newServersWithin is the same for list servers, which await the answer of each other peer before they ask again.
+	newServersWithin = time.Minute
+)
+
+// RefuseReplay answers a process that would replay a list with trims or batches from its start, and reports whether the
+// request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
+// value, and an earlier release, which would skip these commands, cannot read it.
+func (k *Keeper) RefuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
+	if a.Span.First != 1 || a.Target != k.cores.Self.Peer || k.cores.ClusterVersion() == version.V1 || !k.cores.KeepsEntries() {
+		return false
+	}
+	n := &k.newcomers
+	if now >= n.endAt {
+		n.through = k.cores.List.Applied()
+		k.checkpoints.Request()
+	}
+	if k.checkpoints.Last() < n.through || now >= n.endAt {
+		n.endAt = now.Add(newcomersWithin)
+		if from.Role == protocol.RoleServer {
+			n.endAt = now.Add(newServersWithin)
+		}
+	}
+	if k.checkpoints.Last() >= n.through {
+		k.out.SendTo(from.Peer, &protocol.Trimmed{Trim: k.checkpoints.Last(), Applied: k.cores.List.Applied()})
+	}
+	return true
+}
+
+// obsolete finds the instances whose values were trimmed from the list, although the log may still have them.
+type obsolete struct {
+	through protocol.Instance // the last checkpoint has no value of the instances up to here
+	marks   []lengthAt        // of later checkpoints, oldest first
+}
+
+// lengthAt is the length of the list after an instance.
+type lengthAt struct {
+	instance protocol.Instance
+	length   uint64
+}
+
+// maxLengthMarks bounds the marks (rule 8). The log of a list that needs more holds only a small part of it.
+const maxLengthMarks = 256
+
+// Checkpointed must be called when a checkpoint is durable. length is that of its list.
+func (k *Keeper) Checkpointed(c *storage.Checkpoint, length uint64) {
+	o := &k.obsolete
+	recent := o.marks[max(len(o.marks)+1-maxLengthMarks, 0):]
+	o.marks = append(recent, lengthAt{instance: c.Applied, length: length})
+	for len(o.marks) > 0 && o.marks[0].length < c.Floor*protocol.ChunkEntries {
+		o.through = o.marks[0].instance
+		o.marks = o.marks[1:]
+	}
+}
+
+// Trimmed reports whether the values of instance i are known to be trimmed from the last checkpoint.
+func (k *Keeper) Trimmed(i protocol.Instance) bool { return i <= k.obsolete.through }
