@@ -120,7 +120,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
 	m := machine.New(p)
-	m.NoteGaps(restored.Gaps)
+	m.Recovery.NoteGaps(restored.Gaps)
 	m.Retention.NoteDropped(c.store.Images(), o.Images)
 	return m, m.Replay(restored.Learned)
 }

@@ -62,7 +62,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	r.notifyLeader()
 	r.logOversizedPolicy()
 	r.observeLag(now)
-	if recovering := r.machine.Recovering(); recovering != r.recovering {
+	if recovering := r.machine.Recovery.Active(); recovering != r.recovering {
 		r.recovering = recovering
 		r.logIntegrity(now)
 	}

@@ -62,6 +62,12 @@ func (s *Schedule) Requested() bool { return s.last < s.through }
 // Force makes a checkpoint due, even if nothing was applied since the last one.
 func (s *Schedule) Force() { s.forced = true }
 
+// Require makes a checkpoint of all that is applied due, even if the last one has it.
+func (s *Schedule) Require() {
+	s.Force()
+	s.Request()
+}
+
 // PrepareFor requests a checkpoint if a peer asks for a chunk that this process has
 // only in memory. The peer then gets it when it asks again, even if the cluster is idle.
 func (s *Schedule) PrepareFor(f *protocol.Fetch) {

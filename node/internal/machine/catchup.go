@@ -168,7 +168,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 	}
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: in.length}
 	f.Checkpoint.Applied, f.Checkpoint.Head, f.Image = in.applied, in.head, in.image
-	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.ChunkCount(in.length), m.recoveredAt(in.applied)
+	f.Checkpoint.ChunkCount, f.Checkpoint.Recovered = m.ChunkCount(in.length), m.Recovery.EndsAt(in.applied)
 	f.Checkpoint.Floor = in.floor
 	in.writing = true
 	return f

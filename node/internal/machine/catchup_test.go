@@ -48,6 +48,10 @@ func newAcceptorMachine(t *testing.T, self protocol.Sender) *Machine {
 }
 
 func restoreAcceptorMachine(t *testing.T, self protocol.Sender, r acceptor.Restored) *Machine {
+	return New(acceptorParts(t, self, r))
+}
+
+func acceptorParts(t *testing.T, self protocol.Sender, r acceptor.Restored) Parts {
 	q, err := protocol.QuorumOf(3)
 	must(t, err)
 	bindings := new(protocol.StoreBindings)
@@ -56,10 +60,10 @@ func restoreAcceptorMachine(t *testing.T, self protocol.Sender, r acceptor.Resto
 	l := learner.New(learner.Config{
 		Self: self, Quorum: q, Pins: bindings, Peers: []protocol.Peer{acceptorPeer(2).Peer, acceptorPeer(3).Peer},
 	}, 0, nil)
-	return New(Parts{
+	return Parts{
 		Set:     cores.Set{Self: self, Acceptor: a, Learner: l, List: list.New(list.Options{}), Pins: bindings},
 		Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
-	})
+	}
 }
 
 // checkpointPeer is a peer that offers a checkpoint of its list.

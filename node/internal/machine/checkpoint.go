@@ -30,7 +30,7 @@ func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
 	due := m.Checkpoints.ListDue(limits.Threshold)
 	wanted := m.wantsCheckpoint()
 	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
-		urgent := wanted || m.votesFull(limits) || m.recoveredAt(m.List.Applied())
+		urgent := wanted || m.votesFull(limits) || m.Recovery.EndsAt(m.List.Applied())
 		due = m.advanceWitness(now, due, urgent)
 		wanted = false
 	}
@@ -53,7 +53,7 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	m.Checkpoints.HeadTaken()
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: m.List.Length()}
 	f.Checkpoint.Applied = m.List.Applied()
-	f.Checkpoint.Recovered = m.recoveredAt(m.List.Applied())
+	f.Checkpoint.Recovered = m.Recovery.EndsAt(m.List.Applied())
 	head := m.List.Head()
 	f.Checkpoint.Head = head.Bytes
 	f.Checkpoint.HeadTail = head.Tail
@@ -92,9 +92,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 		m.dropBindings() // those of removed voters have waited for the trim point
 	}
 	if f.Checkpoint.Recovered {
-		// The checkpoint replaces the votes that may have been lost, so the acceptor may promise again (rule 14).
-		m.Acceptor.Recovered()
-		m.recovery.regained = false
+		m.Recovery.End()
 	}
 	if m.Watch.Checkpointed != nil {
 		m.Watch.Checkpointed(applied)
@@ -106,7 +104,7 @@ func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
 	f := &Frozen{Checkpoint: m.durableState(covers)}
 	f.Checkpoint.Applied = m.witness.durable.applied
 	f.Checkpoint.Head = m.witness.durable.bytes
-	f.Checkpoint.Recovered = m.recoveredAt(m.witness.durable.applied)
+	f.Checkpoint.Recovered = m.Recovery.EndsAt(m.witness.durable.applied)
 	return f
 }
 

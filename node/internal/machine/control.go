@@ -52,7 +52,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		return true
 	case control.WitnessProbe:
 		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()
-		return m.lacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
+		return m.Recovery.LacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.Self.Peer && m.witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {
 			m.Checkpoints.Request()

@@ -13,6 +13,7 @@ import (
 	"paxos/node/internal/founding"
 	"paxos/node/internal/gate"
 	"paxos/node/internal/links"
+	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/retention"
 	"paxos/protocol"
 	"paxos/transport"
@@ -24,6 +25,7 @@ func New(p Parts) *Machine {
 	m := &Machine{Parts: p}
 	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
 	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
+	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -110,7 +112,12 @@ func (m *Machine) Settle(now protocol.Time) {
 	}
 	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
-	m.recover()
+	if m.Recovery.TakeGap() {
+		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
+	}
+	if !m.Stranded() {
+		m.Recovery.BeginRead()
+	}
 	m.forwardRequests(now)
 	if m.Proposer != nil {
 		m.Retention.TickAge(now)
@@ -217,7 +224,7 @@ func (m *Machine) Activity(absent func(protocol.NodeID) bool) transport.Activity
 	}
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovering() ||
+	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovery.Active() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

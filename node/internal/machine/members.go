@@ -99,7 +99,7 @@ func (m *Machine) Removed() bool {
 // Dependable reports whether a change of the members may count on this process. It must vote, have all its votes, and
 // must not forget the founding id in a restart: a majority without that id can choose another one.
 func (m *Machine) Dependable() bool {
-	return !m.Recovering() && !m.failsToVote() && m.Founding.Stored().Vote.Decided() == m.Founding.ID()
+	return !m.Recovery.Active() && !m.failsToVote() && m.Founding.Stored().Vote.Decided() == m.Founding.ID()
 }
 
 // failsToVote reports whether this process answers, but lacks the space for its part, or hangs.

@@ -28,3 +28,21 @@ func (m *Machine) logState() {
 		m.out.Persist([]protocol.Record{&protocol.StoreBound{Pin: binding}})
 	}
 }
+
+// ReplaceLog requests a checkpoint after which no start reads the log that was written so far.
+func (m *Machine) ReplaceLog() {
+	m.Checkpoints.Require()
+	// A replay begins before the votes that the checkpoint leaves open, so these are written again.
+	if m.Acceptor != nil {
+		covered := m.List.Applied()
+		if m.witness != nil {
+			covered = m.Checkpoints.Last()
+		}
+		for _, vote := range m.Acceptor.VotesAbove(covered) {
+			m.out.Persist([]protocol.Record{&protocol.Voted{Vote: vote}})
+		}
+	}
+	// A replay also begins at the marker of a batch, and that of the last one may be damaged.
+	// So a further batch repeats something that the store has.
+	m.logState()
+}

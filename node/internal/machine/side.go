@@ -145,7 +145,7 @@ func (m *Machine) settleSideProtocols(now protocol.Time) {
 	m.Policy.endTurn(now)
 	m.Founding.Report(now, m.Seeds, &m.out)
 	m.askForCheckpoints(now)
-	if reportsProgress := m.Progress != nil && !m.needsSightings(); reportsProgress {
+	if reportsProgress := m.Progress != nil && !m.Recovery.NeedsSightings(); reportsProgress {
 		m.Progress.Report(now, &m.out)
 	}
 	if m.Links != nil {

@@ -95,7 +95,7 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 		if s.full && m.Self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
 			s.raiseTrimPoint(m, msg.Ballot)
 		}
-		needed := s.full || m.Recovering()
+		needed := s.full || m.Recovery.Active()
 		if !limited || needed && (s.hasAllowance() || m.List.Applied() >= msg.Decided) {
 			s.unusedFrom = 0
 		} else if s.unusedFrom == 0 {
@@ -183,7 +183,7 @@ func (s *space) endTurn(now protocol.Time, m *Machine) {
 	paused := false
 	if s.low && m.KeepsEntries() {
 		hasCalls := m.Frontend != nil && !m.Frontend.Idle()
-		wanted := s.full || m.Recovering() || s.hadRoom && !s.stranded && hasCalls
+		wanted := s.full || m.Recovery.Active() || s.hadRoom && !s.stranded && hasCalls
 		paused = !wanted || !s.hasAllowance()
 	}
 	if paused != s.paused {

@@ -10,6 +10,7 @@ import (
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/gate"
 	"paxos/node/internal/links"
+	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/meter"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
@@ -64,6 +65,7 @@ type Machine struct {
 
 	Checkpoints *checkpoints.Schedule
 	Retention   *retention.Keeper
+	Recovery    *lostvotes.Recovery
 
 	// This turn:
 	out      protocol.Output
@@ -86,7 +88,6 @@ type Machine struct {
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
 	unlogged bool                // the log may lack the restored promise or bindings; see logRestored
 	learned  learned
-	recovery recovery
 	space    space
 
 	// The catch-up from a peer's checkpoint:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 
@@ -124,5 +125,19 @@ func (m *Machine) advanceWitness(now protocol.Time, due, urgent bool) bool {
 func (m *Machine) appliedByWitness(i protocol.Instance) {
 	if members := m.List.Members(); members.Changing() && i+1 == members.From {
 		m.witness.next = &listHead{i, m.List.AppendHead(nil)}
+	}
+}
+
+// askCheckpointsEvery is the interval between two requests of a witness for checkpoints.
+const askCheckpointsEvery = 500 * time.Millisecond
+
+// askForCheckpoints makes the other voters write the checkpoints for which a required one of the witness waits.
+func (m *Machine) askForCheckpoints(now protocol.Time) {
+	if m.witness == nil || m.witness.next == nil || !m.Checkpoints.Requested() || now < m.witness.askAt {
+		return
+	}
+	m.witness.askAt = now.Add(askCheckpointsEvery)
+	for _, peer := range m.Peers() {
+		m.out.SendTo(peer, control.CheckpointRequest{Target: peer, Through: m.witness.next.applied}.Encode())
 	}
 }

@@ -6,7 +6,9 @@ import (
 
 	"paxos/acceptor"
 	"paxos/list"
+	"paxos/node/internal/frontend"
 	"paxos/protocol"
+	"paxos/storage"
 )
 
 func TestAWitnessKeepsItsVotesUntilTheOthersHaveCheckpoints(t *testing.T) {
@@ -68,19 +70,26 @@ func TestAVoterThatWasAwayWritesACheckpointOfWhatTheWitnessHasDeleted(t *testing
 
 func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 	for _, recovering := range []bool{false, true} {
-		m := newTestMachine(t)
-		var err error
-		restored := acceptor.Restored{Promised: protocol.Ballot{Round: 1, Proposer: 2}, Recovering: recovering}
-		m.Acceptor, err = acceptor.New(acceptor.Config{Self: m.Self, Pins: m.Pins}, restored)
-		must(t, err)
-		m.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1, Kind: protocol.KindWitness}, {ID: 2}, {ID: 3}})})
-		m.List.Apply(1, commands(1, 1), &protocol.Effects{})
+		leader := protocol.Ballot{Round: 2, Proposer: 2}
+		p := acceptorParts(t, acceptorPeer(1), acceptor.Restored{Promised: protocol.Ballot{Round: 1, Proposer: 2}, Recovering: recovering})
+		p.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1, Kind: protocol.KindWitness}, {ID: 2}, {ID: 3}})})
+		p.WitnessHead = p.List.AppendHead(nil)
+		p.Frontend = frontend.New(frontend.Config{Self: p.Self.Peer, Bindings: p.Pins, Nonce: func() protocol.Nonce { return protocol.Nonce{9} }}, p.List)
+		m := New(p)
 		now := protocol.Time(time.Minute)
-		m.witness = &witness{others: map[protocol.NodeID]trimReport{2: {trim: 1, at: now}}} // voter 3 is silent
-		m.recovery = recovery{settled: recovering, through: 1}
+		m.Step(now, acceptorPeer(2), &protocol.Heartbeat{Ballot: leader, Decided: 1})
+		m.Step(now, acceptorPeer(2), decidedList(1, 1, 1))
+		for _, s := range turn(m, now) {
+			if read, ok := s.Msg.(*protocol.Read); ok {
+				m.Step(now, acceptorPeer(2), &protocol.ReadAt{Target: m.Self.Peer, ID: read.ID, Instance: 1})
+			}
+		}
+		m.Step(now, acceptorPeer(2), &protocol.HeartbeatAck{Ballot: leader, Applied: 1, Trim: 1}) // voter 3 is silent
 		m.Checkpoints.Request()
-		if due := m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000}); due != recovering {
-			t.Errorf("recovering: %v; the checkpoint is due: %v", recovering, due)
+		m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000})
+		// A recovery forces a checkpoint in any case, so only its instance shows whether the witness has waited.
+		if advanced := m.Freeze(storage.Position{}).Checkpoint.Applied == 1; advanced != recovering {
+			t.Errorf("recovering: %v; the checkpoint has instance 1: %v", recovering, advanced)
 		}
 	}
 }
