@@ -76,7 +76,7 @@ func (b *background) drain() error {
 
 // offer passes the requests of peers on, and gives the worker its most urgent job.
 func (b *background) offer() {
-	if err := b.machine.TakeRejected(); err != nil {
+	if err := b.machine.CatchUp.TakeRejected(); err != nil {
 		b.rejected(err)
 	}
 	for _, f := range b.machine.TakeRequests() {
@@ -88,14 +88,14 @@ func (b *background) offer() {
 			b.worker.jobs <- job{founding: vote}
 			return
 		}
-		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
-			j := job{transfer: b.machine.Transfer(), hurried: b.intake.hurries(b.now(), chunks)}
+		if chunks, pieces := b.machine.CatchUp.TakeChunks(); len(chunks)+len(pieces) > 0 {
+			j := job{transfer: b.machine.CatchUp.Transfer(), hurried: b.intake.hurries(b.now(), chunks)}
 			j.fetched = b.worker.receiver.Check(chunks, pieces, b.worker.encoder(j.hurried))
 			b.worker.jobs <- j
 			return
 		}
-		if copies := b.machine.TakeCopies(); len(copies) > 0 {
-			b.worker.jobs <- job{transfer: b.machine.Transfer(), copies: copies}
+		if copies := b.machine.CatchUp.TakeCopies(); len(copies) > 0 {
+			b.worker.jobs <- job{transfer: b.machine.CatchUp.Transfer(), copies: copies}
 			return
 		}
 	}
@@ -109,7 +109,7 @@ func (b *background) offer() {
 		return
 	}
 	if f := b.machine.TakeInstall(b.now(), b.store.Covered()); f != nil {
-		b.write(job{transfer: b.machine.Transfer(), frozen: f, install: true})
+		b.write(job{transfer: b.machine.CatchUp.Transfer(), frozen: f, install: true})
 	} else if b.machine.CheckpointDue(b.now(), b.limits) {
 		b.beginCheckpoint()
 	} else if !b.offerRepair() && !b.offerFeatures() && !b.offerMove() {
@@ -165,7 +165,7 @@ func (b *background) beginCheckpoint() {
 	now := b.now()
 	pending := b.machine.Checkpoints.Pending() // before Freeze resets it
 	b.pace.checkpointed(now, pending)
-	j := job{noTransfer: !b.machine.Transferring(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
+	j := job{noTransfer: !b.machine.CatchUp.Active(), hurried: hurries(pending, now.Sub(b.frozenAt)), sweep: b.sweepStep(false)}
 	// Only this goroutine changes the state, and it does so before the records of a change are written.
 	// So the frozen state reflects every record before Covered, even while a commit runs.
 	j.frozen = b.machine.Freeze(b.store.Covered())
@@ -277,7 +277,7 @@ func (b *background) onWorkResult(res result) error {
 		b.pace.moved(now, res.moved, b.order.Rest(rank.Move, now.Sub(b.pace.began)))
 	case res.rejected != nil:
 		b.rejected(res.rejected)
-		b.machine.RejectTransfer(b.now(), res.transfer)
+		b.machine.CatchUp.RejectTransfer(b.now(), res.transfer)
 	case res.frozen == nil:
 	case res.install:
 		return b.installed(res.frozen)

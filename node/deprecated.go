@@ -152,15 +152,15 @@ func (m *Machine) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) 
 }
 
 // Transfer returns the number of the latest checkpoint transfer.
-func (m *Machine) Transfer() uint64 { return m.inner.Transfer() }
+func (m *Machine) Transfer() uint64 { return m.inner.CatchUp.Transfer() }
 
 // RejectTransfer must be called when the data fetched by a transfer is unusable.
 func (m *Machine) RejectTransfer(now protocol.Time, transfer uint64) {
-	m.inner.RejectTransfer(now, transfer)
+	m.inner.CatchUp.RejectTransfer(now, transfer)
 }
 
 // TakeRejected returns, once, why this process cannot use a fetched checkpoint.
-func (m *Machine) TakeRejected() error { return m.inner.TakeRejected() }
+func (m *Machine) TakeRejected() error { return m.inner.CatchUp.TakeRejected() }
 
 // Useless is RejectTransfer.
 //

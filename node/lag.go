@@ -56,7 +56,7 @@ func (l *lag) report(now protocol.Time, c Condition) *CatchUp {
 func (c *core) observeLag(now protocol.Time) {
 	m := c.machine
 	count := fetch.Progress(m.Fetcher)
-	stage := lagStage{transfers: m.Transfer(), fetching: m.Transferring() && count.Total > 0}
+	stage := lagStage{transfers: m.CatchUp.Transfer(), fetching: m.CatchUp.Active() && count.Total > 0}
 	if err := m.Fetcher.Failed(); err != nil && c.lag.stage.fetching && !stage.fetching {
 		c.o.Log.Info("the copy of a checkpoint broke off, and will begin again", "cause", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"paxos/node/internal/features"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
+	"paxos/node/internal/install"
 	"paxos/node/internal/links"
 	"paxos/node/internal/machine"
 	"paxos/node/internal/repair"
@@ -67,7 +68,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		Fetcher:          fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),
 		Images:           o.Images,
-		OwnImage:         func() machine.Image { return intactImage(c.store, damage) },
+		OwnImage:         func() install.Image { return intactImage(c.store, damage) },
 		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:            c.meter,
 		PolicyConfig:     c.policyConfig(),
@@ -126,13 +127,13 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 }
 
 // intactImage returns the newest image of a store, or none if it is damaged.
-func intactImage(store *storage.Store, damage *repair.Queue) machine.Image {
+func intactImage(store *storage.Store, damage *repair.Queue) install.Image {
 	generation := store.Images().Newest.Generation
 	if damage.Has(storage.Part{Kind: storage.PartImage, Number: uint64(generation)}) {
-		return machine.Image{}
+		return install.Image{}
 	}
 	digests, _ := store.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
-	return machine.Image{Generation: generation, Digests: digests}
+	return install.Image{Generation: generation, Digests: digests}
 }
 
 // restoreList returns the list as of the checkpoint. Machine.Replay adds the decisions after it.

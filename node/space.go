@@ -31,7 +31,7 @@ func (w *spaceWatch) receive(now protocol.Time) {
 	if w.o.ReserveBytes == 0 || w.o.Self.Role == protocol.RoleProposer || w.o.observes { // these two store no values
 		return
 	}
-	if now >= w.checkAt || w.machine.Policy.WantsRoom() || w.machine.Transferring() { // a transfer is faster than any client
+	if now >= w.checkAt || w.machine.Policy.WantsRoom() || w.machine.CatchUp.Active() { // a transfer is faster than any client
 		w.check(now)
 	}
 	if w.low { // only commands would use the spare files up, and this process stores none

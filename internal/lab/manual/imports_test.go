@@ -40,7 +40,7 @@ var deterministic = []string{
 	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/peers/sleep",
 	"node/internal/machine", "node/internal/cores", "node/internal/founding", "node/internal/gate",
 	"node/internal/compare", "node/internal/links", "node/internal/rollback",
-	"node/internal/checkpoints", "node/internal/retention", "node/internal/lostvotes",
+	"node/internal/checkpoints", "node/internal/retention", "node/internal/lostvotes", "node/internal/install",
 }
 
 // outsideWorld are the packages of the standard library that these must not import.

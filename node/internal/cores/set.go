@@ -155,6 +155,16 @@ func (c *Set) TrimPoint() protocol.Instance {
 	return c.Acceptor.TrimPoint()
 }
 
+// MayBeDecided returns the highest instance that may be decided as far as this process knows.
+// A node that was elected while its list is behind receives no watermark but its own, so the
+// instances reported in its promises count too: the image that it needs may cover all of them.
+func (c *Set) MayBeDecided() protocol.Instance {
+	if c.Proposer == nil {
+		return c.Learner.Watermark()
+	}
+	return max(c.Learner.Watermark(), c.Proposer.Reported())
+}
+
 // Counters returns the counters of the cores, as the fields of a log line.
 func (c *Set) Counters() (fields []any) {
 	if c.Proposer != nil {

@@ -120,7 +120,7 @@ func fetchAll(t *testing.T, m *Machine, d checkpointPeer) (*Frozen, protocol.Tim
 	for range 2000 {
 		now += 1e6
 		sends := turn(m, now)
-		m.TakeChunks()
+		m.CatchUp.TakeChunks()
 		if f := m.TakeInstall(now, storage.Position{}); f != nil {
 			return f, now
 		}

@@ -18,7 +18,7 @@
 //   - state.go and machine.go: the parts, and a turn;
 //   - step.go and apply.go: the way of a message to the cores, and of a decision to the list;
 //   - side.go and control.go: the messages that concern the side protocols;
-//   - checkpoint.go and catchup.go: own checkpoints, and those fetched from a peer (rule 7);
+//   - checkpoint.go and install.go: own checkpoints, and those fetched from a peer (rule 7);
 //   - learned.go: records the decisions between two checkpoints; restored.go: logs what a start has restored, and replaces a damaged log;
 //   - members.go and witness.go: changes of the members (rule 13);
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/acceptor"
 	"paxos/internal/core/fetch"
 	"paxos/list"
 	"paxos/node/internal/catchup"
@@ -26,9 +27,20 @@ func withImage(d checkpointPeer, index, kept uint64) (checkpointPeer, storage.Im
 	return d, image
 }
 
+func newImageMachine(t *testing.T) *Machine {
+	p := acceptorParts(t, acceptorPeer(1), acceptor.Restored{})
+	p.Images = true
+	return New(p)
+}
+
+// fetchesBehindHead reports whether s requests a chunk, or a piece of an image.
+func fetchesBehindHead(s protocol.Send) bool {
+	f, ok := s.Msg.(*protocol.Fetch)
+	return ok && f.Kind != protocol.BlobHead
+}
+
 func TestWhereChunksAreDroppedTheImageIsFetchedAndTheChunksBehindIt(t *testing.T) {
-	m := newTestMachine(t)
-	m.Images = true
+	m := newImageMachine(t)
 	d, image := withImage(newDonor(200, 30), 3*protocol.ChunkEntries+7, 2)
 	f, _ := fetchAll(t, m, d)
 	if f.Image == nil || *f.Image != image || f.Checkpoint.ChunkCount != 5 {
@@ -55,20 +67,21 @@ func TestAnImageOfMoreThanWasDecidedIsRefusedBeforeItIsFetched(t *testing.T) {
 		{"longer than any list", storage.MaxImageIndex + 1, 2, 1<<64 - 1, false},
 		{"more chunks dropped than the head has", length + 100, length/protocol.ChunkEntries + 1, through + 1, false},
 	} {
-		m := newTestMachine(t)
-		m.Images = true
+		m := newImageMachine(t)
 		d, _ := withImage(newDonor(through, 30), c.index, c.kept)
 		m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}, Store: 9},
 			&protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: c.decided})
 		var refused error
+		fetched := false
 		for now := protocol.Time(1e6); now < protocol.Time(fetch.Pause); now += 1e6 {
 			for _, s := range turn(m, now) {
 				d.answer(m, now, s)
+				fetched = fetched || fetchesBehindHead(s)
 			}
-			refused = errors.Join(refused, m.TakeRejected())
+			refused = errors.Join(refused, m.CatchUp.TakeRejected())
 		}
-		if got := m.install.image != nil; got != c.taken || c.taken == (refused != nil) {
-			t.Errorf("%s: fetched: %v, error: %v", c.what, got, refused)
+		if fetched != c.taken || c.taken == (refused != nil) {
+			t.Errorf("%s: fetched: %v, error: %v", c.what, fetched, refused)
 		}
 	}
 }
@@ -85,20 +98,21 @@ func TestALeaderThatIsBehindTakesAnImageThatIsAheadOfTheHead(t *testing.T) {
 		{"an acceptor has voted for an instance after the head", through + 1, true},
 		{"no acceptor has", through, false},
 	} {
-		m := newTestMachine(t)
-		m.Images = true
+		m := newImageMachine(t)
 		elected := beElected(t, m, through, c.votes)
 		d, _ := withImage(newDonor(through, 30), length+100, 2)
-		for now := elected; now < elected.Add(time.Second) && m.install.image == nil; now += 1e6 {
+		fetched := false
+		for now := elected; now < elected.Add(time.Second) && !fetched; now += 1e6 {
 			for _, s := range turn(m, now) {
 				d.answer(m, now, s)
+				fetched = fetched || fetchesBehindHead(s)
 				if h, ok := s.Msg.(*protocol.Heartbeat); ok {
 					m.Step(now, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}, Store: 9}, h)
 				}
 			}
 		}
-		if got := m.install.image != nil; got != c.taken {
-			t.Errorf("%s: fetched: %v, want %v", c.what, got, c.taken)
+		if fetched != c.taken {
+			t.Errorf("%s: fetched: %v, want %v", c.what, fetched, c.taken)
 		}
 	}
 }
@@ -146,18 +160,18 @@ func TestAServerThatKeepsTheWholeListTakesNoImage(t *testing.T) {
 	m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 1}, Store: 9},
 		&protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: d.through})
 	told := 0
-	for now := protocol.Time(1e6); now < protocol.Time(2*rejectedPause); now += 1e7 {
+	for now := protocol.Time(1e6); now < protocol.Time(time.Minute); now += 1e7 {
 		for _, s := range turn(m, now) {
 			d.answer(m, now, s)
+			if fetchesBehindHead(s) {
+				t.Fatal("fetching the parts of a head whose chunks no peer has")
+			}
 		}
-		if m.install.head != nil {
-			t.Fatal("fetching a head whose chunks no peer has")
-		}
-		if m.TakeRejected() != nil {
+		if m.CatchUp.TakeRejected() != nil {
 			told++
 		}
 	}
 	if told != 2 { // once for each attempt, with long pauses between attempts
-		t.Errorf("%d errors in two long pauses, want 2", told)
+		t.Errorf("%d errors in a minute, want 2", told)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
 	"paxos/node/internal/gate"
+	"paxos/node/internal/install"
 	"paxos/node/internal/links"
 	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/retention"
@@ -26,6 +27,7 @@ func New(p Parts) *Machine {
 	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
 	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
 	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})
+	m.CatchUp = install.New(install.Config{Cores: &m.Set, Retention: m.Retention, Fetcher: p.Fetcher, Out: &m.out, Images: p.Images, OwnImage: p.OwnImage})
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -90,7 +92,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 		}
 	}
 	earlier(m.Fetcher.Deadline())
-	earlier(m.catchUpDeadline())
+	earlier(m.CatchUp.Deadline())
 	if m.Links != nil {
 		earlier(m.Links.Deadline(), true)
 	}
@@ -224,7 +226,7 @@ func (m *Machine) Activity(absent func(protocol.NodeID) bool) transport.Activity
 	}
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.install.active || m.Recovery.Active() ||
+	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.CatchUp.Active() || m.Recovery.Active() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

@@ -24,7 +24,7 @@ func (m *Machine) configure(now protocol.Time) {
 		m.Links.Configure(now, m.Voters, m.Seeds)
 	}
 	m.Learner.Configure(current)
-	m.Learner.SetPeers(m.sources())
+	m.CatchUp.ChooseSources()
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
 	}
@@ -64,7 +64,7 @@ func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	if m.Links != nil {
 		m.Links.Configure(now, m.Voters, m.Seeds)
 	}
-	m.Learner.SetPeers(m.sources())
+	m.CatchUp.ChooseSources()
 	m.newMembers = true // the transport must connect to them
 }
 

@@ -64,7 +64,7 @@ func (p *Policy) observe() {
 		Length:     m.List.Length(),
 		CurrentAt:  max(m.caughtUpAt, m.FreshAt()),
 		HeardAt:    m.Gate.HeardAt(),
-		Installing: m.install.active,
+		Installing: m.CatchUp.Active(),
 		HasMachine: p.cfg.MachineAt != nil,
 		MayLead:    protocol.HasMember(p.m.FullVoters, m.Self.ID),
 		Space:      health.Space{Low: m.DiskLow(), Full: m.Full()},

@@ -138,7 +138,7 @@ func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot
 func (m *Machine) settleSideProtocols(now protocol.Time) {
 	m.space.endTurn(now, m)
 	m.space.announce(now, m)
-	m.catchUp(now)
+	m.CatchUp.Advance(now)
 	if m.Links != nil {
 		m.Links.Refresh() // before the policy reads FreshAt
 	}

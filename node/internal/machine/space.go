@@ -19,7 +19,6 @@ type space struct {
 	hadRoom bool  // at some time since the start
 	free    int64 // bytes, at the last measurement
 	taken   int64 // bytes of decisions and checkpoints from peers since it became low
-	paused  bool  // it requests no more of them
 
 	leader     protocol.Sender // of the last heartbeat
 	full       bool            // the leader reports that no majority has room
@@ -119,16 +118,16 @@ func (s *space) step(now protocol.Time, m *Machine, from protocol.Sender, msg pr
 				bytes += len(d.Value) + checkpoints.InstanceCost
 			}
 		}
-		return !limited || s.take(bytes)
+		return !limited || s.take(m, bytes)
 	case *protocol.Piece:
-		return !limited || m.install.active && s.take(len(msg.Data))
+		return !limited || m.CatchUp.Active() && s.take(m, len(msg.Data))
 	}
 	return true
 }
 
 // take reports whether a process below its reserve may have data from a peer, and counts it.
-func (s *space) take(bytes int) bool {
-	if s.paused || !s.hasAllowance() {
+func (s *space) take(m *Machine, bytes int) bool {
+	if m.CatchUp.Paused() || !s.hasAllowance() {
 		return false
 	}
 	s.taken += int64(bytes)
@@ -186,20 +185,5 @@ func (s *space) endTurn(now protocol.Time, m *Machine) {
 		wanted := s.full || m.Recovery.Active() || s.hadRoom && !s.stranded && hasCalls
 		paused = !wanted || !s.hasAllowance()
 	}
-	if paused != s.paused {
-		s.paused = paused
-		m.Learner.SetPeers(m.sources())
-	}
-	if paused && m.install.active && !m.install.writing {
-		m.Fetcher.Cancel()
-		m.endInstall(now)
-	}
-}
-
-// sources returns the peers from which the learner requests decisions.
-func (m *Machine) sources() []protocol.Peer {
-	if m.space.paused {
-		return nil
-	}
-	return m.Peers()
+	m.CatchUp.SetPaused(now, paused)
 }

@@ -88,8 +88,8 @@ func TestALowMemberRequestsNothingWhileTheOthersHaveRoom(t *testing.T) {
 		t.Fatalf("no transfer begins: %v", sent)
 	}
 	hearFull(m, false)
-	if sent := requests(m, protocol.Time(time.Second)); len(sent) > 0 || m.Transferring() {
-		t.Errorf("it sends %v; transferring: %v", sent, m.Transferring())
+	if sent := requests(m, protocol.Time(time.Second)); len(sent) > 0 || m.CatchUp.Active() {
+		t.Errorf("it sends %v; transferring: %v", sent, m.CatchUp.Active())
 	}
 }
 

@@ -9,13 +9,13 @@ import (
 	"paxos/node/internal/founding"
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/gate"
+	"paxos/node/internal/install"
 	"paxos/node/internal/links"
 	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/meter"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // Parts are the components of a machine. Self, Learner, Fetcher, List and Pins are always set. Version 0 is the latest.
@@ -34,9 +34,9 @@ type Parts struct {
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
 	Chunks        *compare.Chunks     // nil: the list is not compared with those of others
 
-	WitnessHead []byte       // of the restored checkpoint; nil: this process is not a witness
-	Images      bool         // an image of the caller's state machine may replace the front of the list
-	OwnImage    func() Image // returns the newest image of this node; nil: images are fetched whole
+	WitnessHead []byte               // of the restored checkpoint; nil: this process is not a witness
+	Images      bool                 // see install.Config
+	OwnImage    func() install.Image // see install.Config
 
 	PolicyConfig PolicyConfig
 
@@ -66,6 +66,7 @@ type Machine struct {
 	Checkpoints *checkpoints.Schedule
 	Retention   *retention.Keeper
 	Recovery    *lostvotes.Recovery
+	CatchUp     *install.CatchUp
 
 	// This turn:
 	out      protocol.Output
@@ -90,10 +91,6 @@ type Machine struct {
 	learned  learned
 	space    space
 
-	// The catch-up from a peer's checkpoint:
-	install  installation
-	rejected error // why the last fetched checkpoint is unusable, until TakeRejected
-
 	// Clusters with a witness:
 	witness     *witness          // nil: this process is not a witness
 	witnessTrim protocol.Instance // the last instance whose vote the witness has deleted; 0: there is no witness
@@ -102,24 +99,3 @@ type Machine struct {
 
 // FetchRequest is a request from a peer that is answered from the store, outside the event loop.
 type FetchRequest = catchup.Request
-
-// installation is the transfer of a checkpoint from a peer to this process's store.
-type installation struct {
-	transfer uint64        // number of the attempt
-	retryAt  protocol.Time // earliest start of the next attempt
-	active   bool          // in progress
-	head     []byte        // the list's head, once it is fetched completely
-	applied  protocol.Instance
-	length   uint64
-	floor    uint64         // see list.Front
-	image    *storage.Image // replaces the front of the list; nil: there are chunks for all of it
-	own      Image
-	copies   []catchup.Copy // pieces of the image that are not fetched, and not copied yet
-	writing  bool           // everything is fetched, and the checkpoint is being written
-}
-
-// Image identifies an image in this node's store.
-type Image struct {
-	Generation uint32
-	Digests    []byte // of its pieces; nil: it has none
-}
