@@ -51,7 +51,7 @@ func (q *calls) endTurn(context.Context, protocol.Time) error {
 	gone := q.published.gone.Load() || justRemoved
 	if gone {
 		q.machine.Frontend.Abandon(ErrRemoved)
-	} else if q.machine.Stranded() {
+	} else if q.machine.Space.Stranded() {
 		q.machine.Frontend.GiveUp(ErrFullHere)
 	}
 	finished := q.machine.Frontend.TakeFinished()

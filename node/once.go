@@ -51,7 +51,7 @@ func (o *once) endTurn(_ context.Context, now protocol.Time) error {
 	if o.known {
 		done = o.machine.List.Applied() >= o.through
 	}
-	lacksSpace := o.known && !done && o.machine.Stranded() && now.Sub(0) >= onceTimeout // until then, a trim may still free its disk
+	lacksSpace := o.known && !done && o.machine.Space.Stranded() && now.Sub(0) >= onceTimeout // until then, a trim may still free its disk
 	if !lacksSpace && (!done || o.integrity.awaitsRepair()) {
 		return nil
 	}

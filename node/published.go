@@ -16,7 +16,7 @@ import (
 type published struct {
 	view     atomic.Pointer[publishedView]
 	full     atomic.Pointer[error] // wraps ErrFull; nil: commands have room
-	stranded atomic.Bool           // Machine.Stranded
+	stranded atomic.Bool           // space.Limiter.Stranded
 	gone     atomic.Bool           // removed from the cluster
 	witness  bool                  // this server has no list; never changes
 	step     atomic.Int64          // Machine.FreshAt
@@ -66,7 +66,7 @@ func (s *published) refusesReads() error {
 func (s *published) publish(m *machine.Machine) {
 	s.publishFounding(m)
 	s.full.Store(fullError(m))
-	s.stranded.Store(m.Stranded())
+	s.stranded.Store(m.Space.Stranded())
 	defer s.step.Store(int64(m.FreshAt())) // after the view, or a reader could take an old list for a fresh one
 	if m.MembersChanged() || s.view.Load() == nil {
 		s.gone.Store(m.Removed())
@@ -101,14 +101,14 @@ func (s *published) changed() <-chan struct{} {
 
 // fullError returns nil, or ErrFull with the servers whose disks are known to be nearly full.
 func fullError(m *machine.Machine) *error {
-	if !m.Full() {
-		if m.DiskLow() {
+	if !m.Space.Full() {
+		if m.Space.Low() {
 			return &ErrFullHere
 		}
 		return nil
 	}
 	var names []string
-	for _, x := range m.LowDisks() {
+	for _, x := range m.Space.LowDisks() {
 		names = append(names, fmt.Sprintf("server %s (%s)", x.ID, x.Address))
 	}
 	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status; Engine.Status)")))

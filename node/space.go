@@ -61,7 +61,7 @@ func (w *spaceWatch) check(now protocol.Time) {
 	w.measured(free, size, reserve)
 	w.checkAt = now.Add(w.lasts())
 	w.machine.Policy.SetRoom(w.enough())
-	w.machine.SetSpace(free, w.low)
+	w.machine.Space.Set(free, w.low)
 	w.logChange(before)
 }
 

@@ -48,7 +48,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		}
 		return true
 	case control.Floor:
-		m.space.hearFloor(now, m, sender, msg.Chunk)
+		m.Space.HearFloor(now, sender, msg.Chunk)
 		return true
 	case control.WitnessProbe:
 		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()

@@ -23,6 +23,5 @@
 //   - members.go and witness.go: changes of the members (rule 13);
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
 //   - gauge_pings.go: how multicast proposers measure a limping leader;
-//   - space.go: a list server below its reserve;
 //   - status.go and card.go: what the runtime reports.
 package machine

@@ -16,6 +16,7 @@ import (
 	"paxos/node/internal/links"
 	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/retention"
+	"paxos/node/internal/space"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -28,6 +29,9 @@ func New(p Parts) *Machine {
 	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
 	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})
 	m.CatchUp = install.New(install.Config{Cores: &m.Set, Retention: m.Retention, Fetcher: p.Fetcher, Out: &m.out, Images: p.Images, OwnImage: p.OwnImage})
+	m.Space = space.NewLimiter(space.Process{
+		Set: &m.Set, Frontend: p.Frontend, Checkpoints: m.Checkpoints, Retention: m.Retention, Recovery: m.Recovery, CatchUp: m.CatchUp, Out: &m.out,
+	})
 	if p.WitnessHead != nil {
 		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
 	}
@@ -117,7 +121,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	if m.Recovery.TakeGap() {
 		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
 	}
-	if !m.Stranded() {
+	if !m.Space.Stranded() {
 		m.Recovery.BeginRead()
 	}
 	m.forwardRequests(now)

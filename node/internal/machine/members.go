@@ -103,7 +103,7 @@ func (m *Machine) Dependable() bool {
 }
 
 // failsToVote reports whether this process answers, but lacks the space for its part, or hangs.
-func (m *Machine) failsToVote() bool { return m.space.abstains() || m.Policy.member.Hangs() }
+func (m *Machine) failsToVote() bool { return m.Space.Abstains() || m.Policy.member.Hangs() }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.
 func (m *Machine) noteLearner(from protocol.NodeID, a *protocol.HeartbeatAck) {

@@ -67,7 +67,7 @@ func (p *Policy) observe() {
 		Installing: m.CatchUp.Active(),
 		HasMachine: p.cfg.MachineAt != nil,
 		MayLead:    protocol.HasMember(p.m.FullVoters, m.Self.ID),
-		Space:      health.Space{Low: m.DiskLow(), Full: m.Full()},
+		Space:      health.Space{Low: m.Space.Low(), Full: m.Space.Full()},
 	}
 	if o.HasMachine {
 		o.MachineAt = p.cfg.MachineAt()
@@ -127,7 +127,7 @@ func (p *Policy) endTurn(now protocol.Time) {
 
 // describe adds this server's health to one of its link reports.
 func (p *Policy) describe(now protocol.Time, r *protocol.LinkReport) {
-	r.FarBehind = r.FarBehind || p.m.space.abstains()
+	r.FarBehind = r.FarBehind || p.m.Space.Abstains()
 	r.Fit = p.member.Fit(now)
 	if leads := !r.Ballot.IsZero(); leads {
 		r.HandsOver = p.member.Yields(r.Ballot, r.Quorum)
@@ -204,12 +204,12 @@ func (p *Policy) Waits(now protocol.Time) bool {
 // successors describes the other servers to a leader.
 func (p *Policy) successors(now protocol.Time) health.Successors {
 	s := health.Successors{Any: len(p.m.FullVoters) > 1, Fit: p.otherIsFit(now)}
-	if !p.m.DiskLow() && !p.m.Full() { // the rest would cost time in each turn
+	if !p.m.Space.Low() && !p.m.Space.Full() { // the rest would cost time in each turn
 		return s
 	}
 	// A leader that cannot catch up has no Followers. But unless appends are refused, only
 	// servers with room are fit, once their reports have followed this leader's heartbeats.
-	fitHasRoom := !p.m.Leading() && !p.m.Full() && now.Sub(p.leaderAt) > 2*links.Every
+	fitHasRoom := !p.m.Leading() && !p.m.Space.Full() && now.Sub(p.leaderAt) > 2*links.Every
 	followers := p.m.Followers()
 	for _, l := range p.m.Links.NearestVoters(now) {
 		if l.Silent(now) {

@@ -65,7 +65,7 @@ func hearReport(m *Machine, from protocol.NodeID, roundTrip time.Duration, fit b
 
 func TestTheNearestServerWithRoomSucceeds(t *testing.T) {
 	m := linkedMachine(t, []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3}, {ID: 4}, {ID: 5}})
-	m.SetSpace(0, true)
+	m.Space.Set(0, true)
 	for id, millis := range map[protocol.NodeID]int{2: 300, 3: 10, 4: 200, 5: 1} {
 		hearReport(m, id, time.Duration(millis)*time.Millisecond, id != 5)
 	}

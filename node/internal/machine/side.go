@@ -136,8 +136,7 @@ func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot
 
 // settleSideProtocols lets the side protocols act on the list as this turn has left it.
 func (m *Machine) settleSideProtocols(now protocol.Time) {
-	m.space.endTurn(now, m)
-	m.space.announce(now, m)
+	m.Space.EndTurn(now)
 	m.CatchUp.Advance(now)
 	if m.Links != nil {
 		m.Links.Refresh() // before the policy reads FreshAt

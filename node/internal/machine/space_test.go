@@ -11,11 +11,14 @@ import (
 	"paxos/storage"
 )
 
+// roomForOne is the free space of which an eighth, the allowance, takes one instance.
+const roomForOne = 8 * checkpoints.InstanceCost
+
 // lowMachine returns a machine below its reserve, whose leader has decided 100 instances.
 func lowMachine(t *testing.T, full bool) *Machine {
 	m := newTestMachine(t)
 	m.Seed(0, []protocol.NodeID{2, 3})
-	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true)
+	m.Space.Set(roomForOne, true)
 	hearFull(m, full)
 	return m
 }
@@ -51,9 +54,9 @@ func TestALowMemberCatchesUpOnlyWithinItsAllowance(t *testing.T) {
 		}
 	}
 	wantApplied(1)
-	m.SetSpace(1<<30, false)
+	m.Space.Set(1<<30, false)
 	turn(m, 1)
-	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true) // each shortage has its own allowance
+	m.Space.Set(roomForOne, true) // each shortage has its own allowance
 	wantApplied(2)
 }
 
@@ -61,7 +64,7 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 	m := newTestMachine(t)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
 	turn(m, 1)
-	m.SetSpace(allowanceShare*checkpoints.InstanceCost, true)
+	m.Space.Set(roomForOne, true)
 	hearFull(m, true)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
 	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, checkpoints.InstanceCost)})

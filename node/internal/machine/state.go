@@ -15,6 +15,7 @@ import (
 	"paxos/node/internal/meter"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
+	"paxos/node/internal/space"
 	"paxos/protocol"
 )
 
@@ -67,6 +68,7 @@ type Machine struct {
 	Retention   *retention.Keeper
 	Recovery    *lostvotes.Recovery
 	CatchUp     *install.CatchUp
+	Space       *space.Limiter
 
 	// This turn:
 	out      protocol.Output
@@ -89,7 +91,6 @@ type Machine struct {
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
 	unlogged bool                // the log may lack the restored promise or bindings; see logRestored
 	learned  learned
-	space    space
 
 	// Clusters with a witness:
 	witness     *witness          // nil: this process is not a witness

@@ -38,7 +38,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if done := m.stepControl(now, from, control.Decode(from.ID, msg)); done {
 		return
 	}
-	hasRoom := m.space.step(now, m, from, msg)
+	hasRoom := m.Space.Step(now, from, msg)
 	m.observe(now, from, msg)
 	if done := m.intercept(now, from, msg, hasRoom); done {
 		return
@@ -69,7 +69,7 @@ func (m *Machine) stepOwnMessages(now protocol.Time) {
 		default:
 			switch s.Msg.(type) {
 			case *protocol.Accept, *protocol.Heartbeat:
-				m.space.step(now, m, m.Self, s.Msg)
+				m.Space.Step(now, m.Self, s.Msg)
 				m.Learner.Step(now, m.Self, s.Msg, &m.out)
 			}
 		}
