@@ -60,7 +60,7 @@ func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
 
 func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 	if s.periodic.due(now) {
-		only := s.machine.OnlyCopy(now)
+		only := s.machine.Copies.OnlyCopy(now)
 		if only && !s.onlyCopy {
 			s.o.Log.Warn("this disk may have the only copy of older data", "remedy", "keep it, and start or replace the other full server")
 		}

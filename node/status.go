@@ -29,7 +29,7 @@ func (c *core) status(now protocol.Time) Status {
 		Waiting:   m.Waiting(),
 		Full:      m.Space.Full(),
 		Low:       m.Space.Low(),
-		OnlyCopy:  m.OnlyCopy(now),
+		OnlyCopy:  m.Copies.OnlyCopy(now),
 		Stale:     -1,
 		Uptime:    now.Sub(0),
 		Integrity: c.integrity.state(now),

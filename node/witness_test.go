@@ -7,11 +7,12 @@ package node
 import (
 	"testing"
 
-	"paxos/node/internal/machine"
+	"paxos/node/internal/witness"
 	"paxos/protocol"
 )
 
 func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
+	const onlyCopyAfter = witness.OnlyCopyAfter
 	w := newManualCluster(t, 1, 2)
 	w.quiet = true
 	servers := w.servers(2)
@@ -33,13 +34,13 @@ func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
 		leader, other = leaders(servers)
 		return leader != nil
 	})
-	onlyCopy := func() bool { return leader.process.loop.machine.OnlyCopy(leader.process.loop.now()) }
-	w.pass(2 * machine.OnlyCopyAfter)
+	onlyCopy := func() bool { return leader.process.loop.machine.Copies.OnlyCopy(leader.process.loop.now()) }
+	w.pass(2 * onlyCopyAfter)
 	if onlyCopy() {
 		t.Error("reported while the other server is up to date")
 	}
 	other.crash()
-	w.pass(machine.OnlyCopyAfter / 2)
+	w.pass(onlyCopyAfter / 2)
 	if onlyCopy() {
 		t.Error("reported during a short restart")
 	}

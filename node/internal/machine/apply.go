@@ -53,14 +53,14 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		m.configure(now)
 	}
 	m.Learner.Applied(d.Instance)
-	if m.witness == nil {
+	if m.Witness == nil {
 		// Nothing waits for this record: the votes of a majority already make the decision durable.
 		m.learned.waiting = append(m.learned.waiting, learnedAt{Decision: d, at: now})
 	}
 	if m.Acceptor != nil {
 		m.Acceptor.Learned(d.Instance) // it keeps its vote until a checkpoint is durable (rule 7)
-		if m.witness != nil {
-			m.appliedByWitness(d.Instance)
+		if m.Witness != nil {
+			m.Witness.Applied(d.Instance)
 		} else {
 			m.decided = append(m.decided, d)
 		}

@@ -29,9 +29,9 @@ type Limits struct {
 func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
 	due := m.Checkpoints.ListDue(limits.Threshold)
 	wanted := m.wantsCheckpoint()
-	if m.witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
+	if m.Witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
 		urgent := wanted || m.votesFull(limits) || m.Recovery.EndsAt(m.List.Applied())
-		due = m.advanceWitness(now, due, urgent)
+		due = m.Witness.Advance(now, due, urgent)
 		wanted = false
 	}
 	return due || wanted || m.Checkpoints.WriteDue(limits.Threshold)
@@ -47,7 +47,7 @@ func (m *Machine) votesFull(limits Limits) bool {
 // log at this moment. The state reflects at least that part, so replay may start there.
 func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	m.Checkpoints.Began()
-	if m.witness != nil {
+	if m.Witness != nil {
 		return m.freezeWitness(covers)
 	}
 	m.Checkpoints.HeadTaken()
@@ -101,30 +101,24 @@ func (m *Machine) Checkpointed(f *Frozen) {
 
 // freezeWitness is Freeze for a witness. Without a new head, the checkpoint only shortens the log.
 func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
+	head := m.Witness.Head()
 	f := &Frozen{Checkpoint: m.durableState(covers)}
-	f.Checkpoint.Applied = m.witness.durable.applied
-	f.Checkpoint.Head = m.witness.durable.bytes
-	f.Checkpoint.Recovered = m.Recovery.EndsAt(m.witness.durable.applied)
+	f.Checkpoint.Applied = head.Applied
+	f.Checkpoint.Head = head.Bytes
+	f.Checkpoint.Recovered = m.Recovery.EndsAt(head.Applied)
 	return f
 }
 
-// wantsCheckpoint reports whether a checkpoint is due although little was applied since the last one.
-//
-// A change of the voters may wait for it. The change is settled when the durable checkpoints of a
-// majority of the new voters contain everything that the old voters decided.
-//
-// Or the witness has deleted votes while this voter was away. What this voter has applied since then
-// is not durable here. If it restarted and the other voter's disk were lost, no process could lead.
+// wantsCheckpoint reports whether other processes depend on a checkpoint, although little was applied since the last one.
 func (m *Machine) wantsCheckpoint() bool {
 	if m.Acceptor == nil {
 		return false
 	}
+	// A change of the voters is settled when the durable checkpoints of a
+	// majority of the new voters contain everything that the old voters decided.
 	members := m.List.Members()
-	applied := m.List.Applied()
-	trim := m.Acceptor.TrimPoint()
-	settlesChange := members.Changing() && applied+1 >= members.From && trim+1 < members.From
-	replacesWitnessVotes := applied >= m.witnessTrim && trim < m.witnessTrim
-	return settlesChange || replacesWitnessVotes
+	settlesChange := members.Changing() && m.List.Applied()+1 >= members.From && m.Acceptor.TrimPoint()+1 < members.From
+	return settlesChange || m.Copies.WantsCheckpoint()
 }
 
 // Rest releases memory that a sleeping server does not need. Values stay until they are in a

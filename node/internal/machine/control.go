@@ -51,10 +51,10 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		m.Space.HearFloor(now, sender, msg.Chunk)
 		return true
 	case control.WitnessProbe:
-		abstains := m.witness != nil && m.leaderHeard && m.failsToVote()
+		abstains := m.Witness != nil && m.leaderHeard && m.failsToVote()
 		return m.Recovery.LacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
-		if msg.Target == m.Self.Peer && m.witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {
+		if msg.Target == m.Self.Peer && m.Witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {
 			m.Checkpoints.Request()
 		}
 	}

@@ -20,7 +20,7 @@
 //   - side.go and control.go: the messages that concern the side protocols;
 //   - checkpoint.go and install.go: own checkpoints, and those fetched from a peer (rule 7);
 //   - learned.go: records the decisions between two checkpoints; restored.go: logs what a start has restored, and replaces a damaged log;
-//   - members.go and witness.go: changes of the members (rule 13);
+//   - members.go: changes of the members (rule 13);
 //   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
 //   - gauge_pings.go: how multicast proposers measure a limping leader;
 //   - status.go and card.go: what the runtime reports.

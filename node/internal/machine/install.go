@@ -3,6 +3,7 @@ package machine
 import (
 	"fmt"
 
+	"paxos/node/internal/witness"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -49,8 +50,8 @@ func (m *Machine) Installed(now protocol.Time, f *Frozen) error {
 			m.Watch.Installed(applied)
 		}
 	}
-	if m.witness != nil {
-		m.witness.installed(listHead{applied, f.Checkpoint.Head})
+	if m.Witness != nil {
+		m.Witness.Installed(witness.Head{Applied: applied, Bytes: f.Checkpoint.Head})
 	}
 	m.Checkpointed(f)
 	return nil

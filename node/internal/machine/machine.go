@@ -17,6 +17,7 @@ import (
 	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/space"
+	"paxos/node/internal/witness"
 	"paxos/protocol"
 	"paxos/transport"
 )
@@ -33,8 +34,9 @@ func New(p Parts) *Machine {
 		Set: &m.Set, Frontend: p.Frontend, Checkpoints: m.Checkpoints, Retention: m.Retention, Recovery: m.Recovery, CatchUp: m.CatchUp, Out: &m.out,
 	})
 	if p.WitnessHead != nil {
-		m.witness = &witness{durable: listHead{applied: m.Checkpoints.Last(), bytes: p.WitnessHead}, others: map[protocol.NodeID]trimReport{}}
+		m.Witness = witness.New(&m.Set, m.Checkpoints, p.WitnessHead)
 	}
+	m.Copies = witness.NewCopies(&m.Set)
 	if p.LinkTable != nil {
 		m.Links = links.NewMonitor(p.LinkTable, links.Server{
 			Set: &m.Set, ID: p.Self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},

@@ -258,7 +258,7 @@ func (p *Policy) requestVote(now protocol.Time) {
 		return
 	}
 	var copied protocol.Instance
-	if m.witness == nil {
+	if m.Witness == nil {
 		copied = m.List.Applied()
 	}
 	request, checkpoint := p.member.Promote(now, copied)

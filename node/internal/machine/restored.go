@@ -35,7 +35,7 @@ func (m *Machine) ReplaceLog() {
 	// A replay begins before the votes that the checkpoint leaves open, so these are written again.
 	if m.Acceptor != nil {
 		covered := m.List.Applied()
-		if m.witness != nil {
+		if m.Witness != nil {
 			covered = m.Checkpoints.Last()
 		}
 		for _, vote := range m.Acceptor.VotesAbove(covered) {

@@ -11,7 +11,11 @@ func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.
 	case *protocol.Heartbeat:
 		m.hearLeader(now, msg)
 	case *protocol.HeartbeatAck:
-		m.onTrimReport(now, from.ID, msg)
+		if m.Witness != nil {
+			m.Witness.HearAck(now, from.ID, msg)
+		} else {
+			m.Copies.HearAck(now, from.ID, msg)
+		}
 		m.noteLearner(from.ID, msg)
 	case *protocol.Accept:
 		if msg.Instance > m.List.Applied() {
@@ -25,9 +29,7 @@ func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
 	m.leaderDecided = max(m.leaderDecided, h.Decided)
 	m.leaderHeard = true
 	m.Meter.Heartbeat(now, h.Ballot)
-	if h.Ballot.Proposer != m.Self.ID {
-		m.copiedAt = now
-	}
+	m.Copies.HearLeader(now, h.Ballot.Proposer)
 	if m.List.Applied() >= h.Decided {
 		m.caughtUpAt = max(now, 1)
 		if m.Links != nil {
@@ -65,7 +67,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 	case *protocol.ReadAt:
 		m.onReadAt(now, msg)
 	case *protocol.Fetch:
-		if serves := msg.Target == m.Self.Peer && m.witness == nil; serves {
+		if serves := msg.Target == m.Self.Peer && m.Witness == nil; serves {
 			m.Checkpoints.PrepareFor(msg)
 			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
 		}
@@ -143,7 +145,9 @@ func (m *Machine) settleSideProtocols(now protocol.Time) {
 	}
 	m.Policy.endTurn(now)
 	m.Founding.Report(now, m.Seeds, &m.out)
-	m.askForCheckpoints(now)
+	if m.Witness != nil {
+		m.Witness.AskForCheckpoints(now, &m.out)
+	}
 	if reportsProgress := m.Progress != nil && !m.Recovery.NeedsSightings(); reportsProgress {
 		m.Progress.Report(now, &m.out)
 	}

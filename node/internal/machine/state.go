@@ -16,6 +16,7 @@ import (
 	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
 	"paxos/node/internal/space"
+	"paxos/node/internal/witness"
 	"paxos/protocol"
 )
 
@@ -69,6 +70,8 @@ type Machine struct {
 	Recovery    *lostvotes.Recovery
 	CatchUp     *install.CatchUp
 	Space       *space.Limiter
+	Witness     *witness.Witness // nil: this process is not a witness
+	Copies      *witness.Copies  // not used in a witness
 
 	// This turn:
 	out      protocol.Output
@@ -91,11 +94,6 @@ type Machine struct {
 	decided  []protocol.Decision // applied since the last freeze, if there is an acceptor
 	unlogged bool                // the log may lack the restored promise or bindings; see logRestored
 	learned  learned
-
-	// Clusters with a witness:
-	witness     *witness          // nil: this process is not a witness
-	witnessTrim protocol.Instance // the last instance whose vote the witness has deleted; 0: there is no witness
-	copiedAt    protocol.Time     // when another voter was last known to have the whole list; see OnlyCopy
 }
 
 // FetchRequest is a request from a peer that is answered from the store, outside the event loop.

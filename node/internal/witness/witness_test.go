@@ -1,0 +1,39 @@
+package witness
+
+import (
+	"testing"
+	"time"
+
+	"paxos/protocol"
+)
+
+func TestAWitnessKeepsItsVotesUntilTheOthersHaveCheckpoints(t *testing.T) {
+	voters := []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Kind: protocol.KindWitness}}
+	now := protocol.Time(time.Minute)
+	recent, old := now.Add(-time.Second), now.Add(-time.Hour)
+	for name, c := range map[string]struct {
+		others        map[protocol.NodeID]trimReport
+		usual, urgent bool // the answer usually, and if it is urgent
+	}{
+		"no reports":                      {nil, false, false},
+		"both have it":                    {map[protocol.NodeID]trimReport{1: {trim: 100, at: recent}, 2: {trim: 120, at: recent}}, true, true},
+		"both have it, and one is away":   {map[protocol.NodeID]trimReport{1: {trim: 100, at: recent}, 2: {trim: 100, at: old}}, true, true},
+		"one lacks it":                    {map[protocol.NodeID]trimReport{1: {trim: 99, at: recent}, 2: {trim: 120, at: recent}}, false, false},
+		"one lacks it, and is away":       {map[protocol.NodeID]trimReport{1: {trim: 99, at: old}, 2: {trim: 120, at: recent}}, false, true},
+		"one lacks deleted votes, too":    {map[protocol.NodeID]trimReport{1: {trim: 49, at: recent}, 2: {trim: 120, at: recent}}, false, true},
+		"one lacks it, and has no space":  {map[protocol.NodeID]trimReport{1: {trim: 99, at: recent, low: true}, 2: {trim: 120, at: recent}}, false, true},
+		"one never reported":              {map[protocol.NodeID]trimReport{2: {trim: 120, at: recent}}, false, true},
+		"the one that has it is away":     {map[protocol.NodeID]trimReport{1: {trim: 99, at: recent}, 2: {trim: 120, at: old}}, false, false},
+		"only a former member has it":     {map[protocol.NodeID]trimReport{7: {trim: 120, at: recent}}, false, false},
+		"both have it, and both are away": {map[protocol.NodeID]trimReport{1: {trim: 100, at: old}, 2: {trim: 100, at: old}}, false, false},
+	} {
+		w := Witness{others: c.others, durable: Head{Applied: 50}, urgentAt: now}
+		if usual, urgent := w.mayForget(now, 100, voters, false), w.mayForget(now, 100, voters, true); usual != c.usual || urgent != c.urgent {
+			t.Errorf("%s: %v, and %v if it is urgent; want %v and %v", name, usual, urgent, c.usual, c.urgent)
+		}
+	}
+	w := Witness{others: map[protocol.NodeID]trimReport{1: {trim: 99, at: recent}, 2: {trim: 120, at: recent}}, urgentAt: now.Add(-reportTimeout)}
+	if !w.mayForget(now, 100, voters, true) {
+		t.Error("a voter that answers, but writes no checkpoint, blocks the witness")
+	}
+}
