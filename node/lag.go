@@ -64,7 +64,7 @@ func (c *core) observeLag(now protocol.Time) {
 		count = progress.Count{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
 	}
 	// The Condition decides whether that is too old, but takes too long to find in each turn.
-	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > health.MaxStale
+	stale := m.Policy.FreshAt() == 0 || now.Sub(m.Policy.FreshAt()) > health.MaxStale
 	c.lag.observe(now, stage, count, stale)
 }
 

@@ -19,6 +19,7 @@ import (
 	"paxos/node/internal/install"
 	"paxos/node/internal/links"
 	"paxos/node/internal/machine"
+	"paxos/node/internal/policy"
 	"paxos/node/internal/repair"
 	"paxos/node/internal/rollback"
 	"paxos/proposer"
@@ -72,6 +73,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:            c.meter,
 		PolicyConfig:     c.policyConfig(),
+		Condition:        func(now protocol.Time) Condition { return c.status(now).Condition },
 	}
 	if o.Witness {
 		p.WitnessHead = restored.Head
@@ -108,7 +110,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	recovering := p.Acceptor != nil && p.Acceptor.Recovering()
 	if takesCalls || recovering { // a recovery needs a linearizable read
-		dependable := func() bool { return c.machine.Dependable() } // the machine does not exist yet
+		dependable := func() bool { return c.machine.Policy.Dependable() } // the machine does not exist yet
 		p.Frontend = frontend.New(frontend.Config{
 			Self: o.Self, SubmitBytes: c.sizes.Submit, WindowBytes: o.Budgets.Frontend, Seed: o.environment.random(), Nonce: o.environment.nonce,
 			Bindings: p.Pins, Dependable: dependable, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
@@ -118,7 +120,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.LinkTable = &links.Table{Config: c.linksConfig(&p, seed)}
 	}
 	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
-		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
+		p.PolicyConfig.Pings = &policy.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
 	m := machine.New(p)
 	m.Recovery.NoteGaps(restored.Gaps)
@@ -192,14 +194,13 @@ func (c *core) linksConfig(p *machine.Parts, life uint64) links.Config {
 	}
 }
 
-func (c *core) policyConfig() machine.PolicyConfig {
+func (c *core) policyConfig() policy.Config {
 	o, began := c.o, c.o.environment.date()
-	return machine.PolicyConfig{
+	return policy.Config{
 		Config:    health.Config{ID: o.Self.ID, Priority: o.Priority, HandOver: o.HandOver, ElectionMax: o.Timing.ElectionMax},
 		MachineAt: o.MachineAt,
 		Log:       o.Log,
 		Disk:      func() health.Disk { return c.diskWork(o.environment.date().Sub(began)) },
-		Condition: func(now protocol.Time) Condition { return c.status(now).Condition },
 	}
 }
 

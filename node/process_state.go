@@ -21,7 +21,7 @@ func (p *Process) Applied() protocol.Instance { return p.loop.machine.List.Appli
 
 // Stale is like Server.Stale.
 func (p *Process) Stale() time.Duration {
-	if at := p.loop.machine.FreshAt(); at != 0 {
+	if at := p.loop.machine.Policy.FreshAt(); at != 0 {
 		return p.loop.now().Sub(at)
 	}
 	return -1

@@ -12,6 +12,7 @@ import (
 	"paxos/node/internal/frontend"
 	"paxos/node/internal/links"
 	"paxos/node/internal/machine"
+	"paxos/node/internal/policy"
 	"paxos/protocol"
 )
 
@@ -102,7 +103,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 	}
 	// The leader checks the successor, too, unless it runs an earlier version. But it gives no reason.
 	t.obstacle = leastObstacle(now, m, successors)
-	if !errors.Is(t.obstacle, machine.ErrSilent) {
+	if !errors.Is(t.obstacle, policy.ErrSilent) {
 		t.heardAt = time.Now()
 	}
 	switch {
@@ -130,7 +131,7 @@ func leastObstacle(now protocol.Time, m *machine.Machine, successors []Member) (
 		if err == nil {
 			return nil
 		}
-		if least == nil || errors.Is(least, machine.ErrSilent) {
+		if least == nil || errors.Is(least, policy.ErrSilent) {
 			least = fmt.Errorf("server %d %w", x.ID, err)
 		}
 	}

@@ -40,7 +40,7 @@ func (c *core) status(now protocol.Time) Status {
 	if !c.o.proposes() { // it knows the leader only from heartbeats
 		st.Leader = c.meter.Leader.Proposer
 	}
-	if at := m.FreshAt(); at != 0 {
+	if at := m.Policy.FreshAt(); at != 0 {
 		st.Stale = now.Sub(at)
 	}
 	if st.Leads && c.o.Self.Role == protocol.RoleProposer {

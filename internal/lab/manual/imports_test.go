@@ -41,7 +41,7 @@ var deterministic = []string{
 	"node/internal/machine", "node/internal/cores", "node/internal/founding", "node/internal/gate",
 	"node/internal/compare", "node/internal/links", "node/internal/rollback",
 	"node/internal/checkpoints", "node/internal/retention", "node/internal/lostvotes", "node/internal/install",
-	"node/internal/space", "node/internal/witness",
+	"node/internal/space", "node/internal/witness", "node/internal/policy",
 }
 
 // outsideWorld are the packages of the standard library that these must not import.

@@ -1,6 +1,7 @@
 package cores
 
 import (
+	"fmt"
 	"slices"
 
 	"paxos/acceptor"
@@ -67,6 +68,17 @@ func (c *Set) ReportsVersion() bool { return c.Features != nil && c.Version.Has(
 
 // Combined reports whether this process is proposer, acceptor and learner at once, as a list server is.
 func (c *Set) Combined() bool { return c.Acceptor != nil && c.Proposer != nil }
+
+// ReadVoters updates Voters and FullVoters. The applied list must have members.
+func (c *Set) ReadVoters() {
+	members := c.List.Members()
+	voters, err := members.Membership()
+	if err != nil {
+		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
+	}
+	c.Voters = voters
+	c.FullVoters = members.FullVoters()
+}
 
 // AllMembers returns the voters and the learners in the applied list.
 func (c *Set) AllMembers() []protocol.Member {

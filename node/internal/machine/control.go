@@ -26,21 +26,18 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		return true
 	case control.ConditionQuestion:
 		if msg.Target == m.Self.Peer {
-			m.out.SendTo(from, control.ConditionAnswer{Condition: m.PolicyConfig.Condition(now)}.Encode())
+			m.out.SendTo(from, control.ConditionAnswer{Condition: m.Condition(now)}.Encode())
 		}
 		return true
 	case control.Probe:
-		if msg.Target == m.Self.Peer && m.Dependable() {
+		if msg.Target == m.Self.Peer && m.Policy.Dependable() {
 			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
 		}
 		return true
 	case control.ProbeAnswer, control.ConditionAnswer:
 		return true
 	case control.SickLeader:
-		m.Meter.LeaderFailed(msg.Ballot)
-		if from.ID == msg.Ballot.Proposer {
-			m.Policy.member.Resigned(now, msg.Silent)
-		}
+		m.Policy.HearSick(now, from.ID, msg)
 		return true
 	case control.VoteToLeader:
 		if m.Acceptor != nil {
@@ -51,7 +48,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		m.Space.HearFloor(now, sender, msg.Chunk)
 		return true
 	case control.WitnessProbe:
-		abstains := m.Witness != nil && m.leaderHeard && m.failsToVote()
+		abstains := m.Witness != nil && m.leaderHeard && m.Policy.FailsToVote()
 		return m.Recovery.LacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.Self.Peer && m.Witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {

@@ -11,17 +11,18 @@
 // Freeze. The caller does it in the background, and reports the result with Checkpointed or Installed.
 //
 // A side protocol is an exchange between processes that decides no instance of the list, such as that of versions or
-// checksums. Packages founding, compare and links each have one, and package gate stands before all. None of them knows the machine.
+// checksums. Packages founding, compare and links each have one, and package gate stands before all. Packages checkpoints,
+// retention, lostvotes, install, space, witness and policy each have one duty beside the cores. None of them knows the machine.
+// It calls them in the order of a turn, and the runtime asks them directly, through the fields of [Machine].
 //
 // # Files
 //
 //   - state.go and machine.go: the parts, and a turn;
 //   - step.go and apply.go: the way of a message to the cores, and of a decision to the list;
-//   - side.go and control.go: the messages that concern the side protocols;
+//   - side.go and control.go: the messages that concern the other parts;
 //   - checkpoint.go and install.go: own checkpoints, and those fetched from a peer (rule 7);
-//   - learned.go: records the decisions between two checkpoints; restored.go: logs what a start has restored, and replaces a damaged log;
+//   - learned.go: records the decisions between two checkpoints;
+//   - restored.go: logs what a start has restored, and replaces a damaged log;
 //   - members.go: changes of the members (rule 13);
-//   - policy.go and transfer.go: what package health observes, and what follows from its verdicts;
-//   - gauge_pings.go: how multicast proposers measure a limping leader;
-//   - status.go and card.go: what the runtime reports.
+//   - status.go: what the runtime reports.
 package machine

@@ -6,7 +6,6 @@ import (
 
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
-	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
@@ -15,6 +14,7 @@ import (
 	"paxos/node/internal/install"
 	"paxos/node/internal/links"
 	"paxos/node/internal/lostvotes"
+	"paxos/node/internal/policy"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/space"
 	"paxos/node/internal/witness"
@@ -26,6 +26,8 @@ import (
 func New(p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
 	m := &Machine{Parts: p}
+
+	// These parts read no binding and no voter before the first turn, and configure needs some of them.
 	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
 	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
 	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})
@@ -42,13 +44,18 @@ func New(p Parts) *Machine {
 			Set: &m.Set, ID: p.Self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
 		})
 	}
-	m.Policy = newPolicy(m, p.PolicyConfig)
+
 	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.Self.ID)
 	m.Founding = founding.New(p.Self, &m.Set, p.RestoredFounding)
 	m.Gate = gate.New(gate.Config{Self: p.Self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
 	m.Comparer = compare.NewComparer(p.Self.Peer, p.List, p.Chunks)
+	m.Policy = policy.New(policy.Process{
+		Set: &m.Set, Gate: m.Gate, Founding: m.Founding, Links: m.Links, Checkpoints: m.Checkpoints, Recovery: m.Recovery,
+		CatchUp: m.CatchUp, Space: m.Space, Meter: p.Meter, Out: &m.out, IsWitness: m.Witness != nil,
+	}, p.PolicyConfig)
+
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
 		m.replayVotes()
@@ -114,9 +121,9 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // Settle ends a batch of events: it applies what was decided, lets the proposer
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
-	m.Policy.beginTurn(now)
+	m.Policy.BeginTurn(now)
 	if m.Version.Has(version.Comparisons) {
-		m.Comparer.Ask(now, health.Recent(now, m.caughtUpAt), &m.out)
+		m.Comparer.Ask(now, m.Policy.CaughtUp(now), &m.out)
 	}
 	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
@@ -154,7 +161,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (toOwnProposer bool) {
 	}
 	// A follower under load often lags a little, so it counts as behind only if its list is also old.
 	lags := m.List.Applied() < m.leaderDecided
-	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > rtt.LastResort/2
+	stale := m.Policy.FreshAt() == 0 || now.Sub(m.Policy.FreshAt()) > rtt.LastResort/2
 	m.Frontend.SetBehind(lags && stale)
 	m.Frontend.Flush(now, ballot)
 

@@ -1,8 +1,6 @@
 package machine
 
 import (
-	"fmt"
-
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -14,16 +12,11 @@ func (m *Machine) configure(now protocol.Time) {
 	if len(members.Voters) == 0 {
 		return
 	}
-	current, err := members.Membership()
-	if err != nil {
-		panic(fmt.Sprintf("node: rule 13: the list has impossible members: %v", err))
-	}
-	m.Voters = current
-	m.FullVoters = members.FullVoters()
+	m.ReadVoters()
 	if m.Links != nil {
 		m.Links.Configure(now, m.Voters, m.Seeds)
 	}
-	m.Learner.Configure(current)
+	m.Learner.Configure(m.Voters)
 	m.CatchUp.ChooseSources()
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
@@ -31,7 +24,7 @@ func (m *Machine) configure(now protocol.Time) {
 	m.dropBindings()
 	clear(m.learnerAcks)
 	if m.Proposer != nil {
-		m.Proposer.Configure(now, current)
+		m.Proposer.Configure(now, m.Voters)
 	}
 	m.newMembers = true
 }
@@ -95,15 +88,6 @@ func (m *Machine) Removed() bool {
 	members := m.List.Members()
 	return m.Acceptor != nil && m.Self.ID < members.Next && !protocol.HasMember(members.All(), m.Self.ID)
 }
-
-// Dependable reports whether a change of the members may count on this process. It must vote, have all its votes, and
-// must not forget the founding id in a restart: a majority without that id can choose another one.
-func (m *Machine) Dependable() bool {
-	return !m.Recovery.Active() && !m.failsToVote() && m.Founding.Stored().Vote.Decided() == m.Founding.ID()
-}
-
-// failsToVote reports whether this process answers, but lacks the space for its part, or hangs.
-func (m *Machine) failsToVote() bool { return m.Space.Abstains() || m.Policy.member.Hangs() }
 
 // noteLearner records the answer to a heartbeat if it is that of a learner.
 func (m *Machine) noteLearner(from protocol.NodeID, a *protocol.HeartbeatAck) {

@@ -2,14 +2,15 @@ package machine
 
 import "paxos/protocol"
 
-// observe shows a message to the side protocols that follow it, but never keep it from the cores.
+// observe shows a message to the parts that follow it, but never keep it from the cores.
 func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if pings := m.PolicyConfig.Pings; pings != nil {
-		pings.step(now, from, msg)
-	}
+	m.Policy.Hear(now, from, msg)
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
-		m.hearLeader(now, msg)
+		m.leaderDecided = max(m.leaderDecided, msg.Decided)
+		m.leaderHeard = true
+		m.Meter.Heartbeat(now, msg.Ballot)
+		m.Copies.HearLeader(now, msg.Ballot.Proposer)
 	case *protocol.HeartbeatAck:
 		if m.Witness != nil {
 			m.Witness.HearAck(now, from.ID, msg)
@@ -17,24 +18,6 @@ func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.
 			m.Copies.HearAck(now, from.ID, msg)
 		}
 		m.noteLearner(from.ID, msg)
-	case *protocol.Accept:
-		if msg.Instance > m.List.Applied() {
-			m.Policy.member.Proposed(now, msg.Instance)
-		}
-	}
-}
-
-// hearLeader records what a leader reports as decided.
-func (m *Machine) hearLeader(now protocol.Time, h *protocol.Heartbeat) {
-	m.leaderDecided = max(m.leaderDecided, h.Decided)
-	m.leaderHeard = true
-	m.Meter.Heartbeat(now, h.Ballot)
-	m.Copies.HearLeader(now, h.Ballot.Proposer)
-	if m.List.Applied() >= h.Decided {
-		m.caughtUpAt = max(now, 1)
-		if m.Links != nil {
-			m.Links.CaughtUp(now, h.Ballot, &m.out)
-		}
 	}
 }
 
@@ -55,7 +38,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 		}
 		m.Links.Submit(now, from, msg, &m.out) // to the proposer; a refusal is reported to the sender
 	case *protocol.TransferLeadership:
-		m.Policy.stepTransfer(now, from, msg)
+		m.Policy.StepTransfer(now, from, msg)
 
 	// Messages of the side protocols:
 	case *protocol.LinkReport:
@@ -143,7 +126,7 @@ func (m *Machine) settleSideProtocols(now protocol.Time) {
 	if m.Links != nil {
 		m.Links.Refresh() // before the policy reads FreshAt
 	}
-	m.Policy.endTurn(now)
+	m.Policy.EndTurn(now)
 	m.Founding.Report(now, m.Seeds, &m.out)
 	if m.Witness != nil {
 		m.Witness.AskForCheckpoints(now, &m.out)
@@ -152,6 +135,6 @@ func (m *Machine) settleSideProtocols(now protocol.Time) {
 		m.Progress.Report(now, &m.out)
 	}
 	if m.Links != nil {
-		m.Links.SendReports(now, m.Policy.describe, &m.out) // last, because each report counts the bytes sent before it
+		m.Links.SendReports(now, m.Policy.Describe, &m.out) // last, because each report counts the bytes sent before it
 	}
 }

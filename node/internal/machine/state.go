@@ -2,6 +2,7 @@ package machine
 
 import (
 	"paxos/internal/core/fetch"
+	"paxos/internal/core/health"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
@@ -13,6 +14,7 @@ import (
 	"paxos/node/internal/links"
 	"paxos/node/internal/lostvotes"
 	"paxos/node/internal/meter"
+	"paxos/node/internal/policy"
 	"paxos/node/internal/retention"
 	"paxos/node/internal/rollback"
 	"paxos/node/internal/space"
@@ -40,7 +42,8 @@ type Parts struct {
 	Images      bool                 // see install.Config
 	OwnImage    func() install.Image // see install.Config
 
-	PolicyConfig PolicyConfig
+	PolicyConfig policy.Config
+	Condition    func(now protocol.Time) health.Condition // as the status reports it
 
 	Watch Watch
 	Meter *meter.Meter // may be nil
@@ -58,13 +61,13 @@ type Watch struct {
 type Machine struct {
 	Parts
 
-	// The gate, and the side protocols that the runtime also uses:
+	// The gate, and the side protocols:
 	Gate     *gate.Gate
 	Founding *founding.Agreement
 	Comparer *compare.Comparer
 	Links    *links.Monitor // only in list servers
-	Policy   *Policy
 
+	// The duties beside the cores. Each uses only those above it:
 	Checkpoints *checkpoints.Schedule
 	Retention   *retention.Keeper
 	Recovery    *lostvotes.Recovery
@@ -72,6 +75,7 @@ type Machine struct {
 	Space       *space.Limiter
 	Witness     *witness.Witness // nil: this process is not a witness
 	Copies      *witness.Copies  // not used in a witness
+	Policy      *policy.Policy
 
 	// This turn:
 	out      protocol.Output
@@ -82,7 +86,6 @@ type Machine struct {
 	// What leaders have reported:
 	leaderHeard   bool              // a heartbeat has arrived since the start
 	leaderDecided protocol.Instance // the highest instance that a heartbeat has announced as decided
-	caughtUpAt    protocol.Time     // when this process last had applied what a leader reported; 0: never
 	lastRead      protocol.ReadAt   // the last answer to a Read of this process
 
 	// The members:

@@ -1,6 +1,9 @@
 package machine
 
 import (
+	"slices"
+
+	"paxos/internal/core/meeting"
 	"paxos/protocol"
 )
 
@@ -12,11 +15,31 @@ func (m *Machine) Waiting() int {
 	return m.Frontend.Waiting()
 }
 
-// FreshAt returns a time before which nothing was decided that this process lacks, or 0 if it knows none.
-// Without link reports from the leader, it is the arrival of the last heartbeat that announced nothing new.
-func (m *Machine) FreshAt() protocol.Time {
-	if m.Links == nil {
-		return m.caughtUpAt
+// Card returns what this list server knows of its cluster, which has the given id.
+func (m *Machine) Card(cluster protocol.ClusterID) meeting.Card {
+	members := m.List.Members()
+	voters := protocol.IDs(slices.Concat(members.Voters, members.Old))
+	card := meeting.Card{
+		Cluster:  cluster,
+		Founding: m.Founding.ID(),
+		Stores:   meeting.StoresOf(m.Pins.List()),
+		Member:   m.Self.ID,
+		Used:     m.HasHistory(),
+		First:    protocol.IDs(members.First),
+		Epoch:    members.Epoch,
+		Members:  protocol.IDs(members.All()),
+		Next:     members.Next,
+		From:     members.From,
+		Self: meeting.Self{
+			Applied: m.List.Applied(),
+			Voter:   slices.Contains(voters, m.Self.ID),
+			Alone:   slices.Equal(voters, []protocol.NodeID{m.Self.ID}),
+			Copied:  m.Founding.Copied(),
+		},
 	}
-	return m.Links.FreshAt()
+	if m.Progress != nil {
+		card.Seen = m.Sightings.List()
+		card.Self.Progress = m.Progress.Current()
+	}
+	return card
 }

@@ -12,7 +12,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 	m.Step(now, from, msg)
 	if m.Links != nil {
 		m.Links.Arrived(now, from.ID, bytes, &m.out)
-		m.Policy.completeOffer(now, from.ID)
+		m.Policy.CompleteOffer(now, from.ID)
 	}
 }
 
@@ -98,7 +98,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 
 // Resumed reports that this process was suspended for d until now.
 func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
-	m.Policy.member.Resumed(now)
+	m.Policy.Resumed(now)
 	if m.Proposer != nil {
 		m.Proposer.Resumed(now, d)
 	}

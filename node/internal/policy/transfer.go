@@ -1,4 +1,4 @@
-package machine
+package policy
 
 import (
 	"errors"
@@ -10,29 +10,27 @@ import (
 // TransferLeadership asks the leader, which may be this server, to
 // hand over to the given server, or to any other one if to is 0. Without a leader it does nothing.
 func (p *Policy) TransferLeadership(now protocol.Time, to protocol.NodeID) {
-	m := p.m
-	request := protocol.TransferLeadership{Ballot: m.Proposer.LeaderBallot(), Target: to}
+	request := protocol.TransferLeadership{Ballot: p.process.Proposer.LeaderBallot(), Target: to}
 	switch {
 	case request.Ballot.IsZero():
-	case request.Ballot == m.Ballot():
+	case request.Ballot == p.process.Ballot():
 		p.beginOffer(now, request)
-	case to != m.Self.ID || p.member.Fit(now):
-		m.out.Send(protocol.GroupAcceptors, &request)
+	case to != p.process.Self.ID || p.member.Fit(now):
+		p.process.Out.Send(protocol.GroupAcceptors, &request)
 	}
 }
 
-// stepTransfer handles a TransferLeadership: it begins an offer, or passes the message to the cores.
-func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protocol.TransferLeadership) {
-	m := p.m
-	m.Meter.Transfer(from.ID, t)
+// StepTransfer handles a TransferLeadership: it begins an offer, or passes the message to the cores.
+func (p *Policy) StepTransfer(now protocol.Time, from protocol.Sender, t *protocol.TransferLeadership) {
+	p.process.Meter.Transfer(from.ID, t)
 	if p.needsOffer(from.ID, t) {
 		p.beginOffer(now, *t)
 		return
 	}
-	before := m.Ballot()
+	before := p.process.Ballot()
 	const hasRoom = true // the message has no values
-	m.StepCores(now, from, t, hasRoom, &m.out)
-	if b := m.Ballot(); b != before { // only the target takes a new ballot
+	p.process.StepCores(now, from, t, hasRoom, p.process.Out)
+	if b := p.process.Ballot(); b != before { // only the target takes a new ballot
 		p.member.Named(b)
 	}
 }
@@ -40,24 +38,22 @@ func (p *Policy) stepTransfer(now protocol.Time, from protocol.Sender, t *protoc
 // needsOffer reports whether a message asks this list server to hand over
 // to a third one. A server that asks for itself has checked that it is fit.
 func (p *Policy) needsOffer(from protocol.NodeID, t *protocol.TransferLeadership) bool {
-	m := p.m
-	return m.Links != nil && t.Ballot == m.Ballot() && from != m.Self.ID && from != t.Target
+	return p.process.Links != nil && t.Ballot == p.process.Ballot() && from != p.process.Self.ID && from != t.Target
 }
 
 func (p *Policy) beginOffer(now protocol.Time, request protocol.TransferLeadership) {
 	p.offer.Begin(now, request)
-	p.m.Links.Poll()
+	p.process.Links.Poll()
 }
 
-// completeOffer hands over if the server from which a message has just arrived is the awaited successor.
-func (p *Policy) completeOffer(now protocol.Time, from protocol.NodeID) {
-	m := p.m
-	link := m.Links.To(from)
-	if link == nil || !p.offer.Open(now, m.Proposer.LeaderBallot()) || !protocol.HasMember(p.m.FullVoters, from) {
+// CompleteOffer hands over if the server from which a message has just arrived is the awaited successor.
+func (p *Policy) CompleteOffer(now protocol.Time, from protocol.NodeID) {
+	link := p.process.Links.To(from)
+	if link == nil || !p.offer.Open(now, p.process.Proposer.LeaderBallot()) || !protocol.HasMember(p.process.FullVoters, from) {
 		return
 	}
 	var last *protocol.LinkReport
-	if m.Links.Reports(from) {
+	if p.process.Links.Reports(from) {
 		last = &link.Last
 	}
 	if p.offer.TakenBy(from, last) {
@@ -73,11 +69,10 @@ var (
 
 // CheckSuccessor returns why a member cannot take over the leadership, as far as this list server knows.
 func (p *Policy) CheckSuccessor(now protocol.Time, id protocol.NodeID) error {
-	m := p.m
 	fit := p.member.Fit(now)
-	if link := m.Links.To(id); link != nil {
-		reports := m.Links.Measures(link)
-		if link.Silent(now) && (reports || m.Leading()) { // an idle follower of an earlier version sends only to the leader
+	if link := p.process.Links.To(id); link != nil {
+		reports := p.process.Links.Measures(link)
+		if link.Silent(now) && (reports || p.process.Leading()) { // an idle follower of an earlier version sends only to the leader
 			return ErrSilent
 		}
 		fit = link.Last.Fit || !reports

@@ -1,4 +1,4 @@
-package machine
+package policy
 
 import (
 	"cmp"
@@ -27,7 +27,7 @@ type PingGauge struct {
 	Token     uint64 // random; it identifies this gauge's pings
 	BodyBytes int    // maximum size of a message's body
 
-	m        *Machine
+	policy   *Policy
 	distance time.Duration     // the shortest round trip to a majority while this proposer led; 0: it has not led
 	sentAt   protocol.Time     // the last report or ping
 	quorum   time.Duration     // in the leader's last report
@@ -43,17 +43,17 @@ type PingGauge struct {
 
 // Pace implements gauge.
 func (g *PingGauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace {
-	m := g.m
+	process := &g.policy.process
 	if leader != g.measured.Ballot || now.Sub(g.measuredAt) > measuredLasts {
 		g.measured = health.Pace{Ballot: leader}
 	}
-	if m.Leading() && now.Sub(g.sentAt) >= links.Every {
+	if process.Leading() && now.Sub(g.sentAt) >= links.Every {
 		g.sentAt = now
-		g.quorum = m.Proposer.Stats().RoundTrip
+		g.quorum = process.Proposer.Stats().RoundTrip
 		g.distance = min(cmp.Or(g.distance, g.quorum), g.quorum)
 		if health.ClearlySlower(g.quorum, g.distance) {
 			g.record(now, g.distance)
-			m.out.Send(protocol.GroupProposers, &protocol.LinkReport{Ballot: leader, Quorum: g.quorum, HandsOver: true})
+			process.Out.Send(protocol.GroupProposers, &protocol.LinkReport{Ballot: leader, Quorum: g.quorum, HandsOver: true})
 		}
 	}
 	pace := g.measured
@@ -67,16 +67,16 @@ func (g *PingGauge) record(now protocol.Time, own time.Duration) {
 	g.measured.Leader = g.quorum
 	g.measured.Own = own
 	g.measured.Sent = g.offered
-	g.measured.Ready = !g.m.Leading() && health.Recent(now, g.m.caughtUpAt)
+	g.measured.Ready = !g.policy.process.Leading() && g.policy.CaughtUp(now)
 }
 
 func (g *PingGauge) step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	m := g.m
+	process := &g.policy.process
 	switch msg := msg.(type) {
 	case *protocol.Accept:
 		g.offered += uint64(len(msg.Value))
 	case *protocol.LinkReport:
-		if msg.HandsOver && msg.Ballot == g.measured.Ballot && !m.Leading() && !m.Policy.member.Paused(now) {
+		if msg.HandsOver && msg.Ballot == g.measured.Ballot && !process.Leading() && !g.policy.member.Paused(now) {
 			g.quorum = msg.Quorum
 			g.ping(now)
 		}
@@ -92,26 +92,26 @@ func (g *PingGauge) step(now protocol.Time, from protocol.Sender, msg protocol.M
 }
 
 func (g *PingGauge) majorityAnswered() bool {
-	return membership.IsMajority(&g.m.Voters, g.answered, g.m.List.Applied())
+	return membership.IsMajority(&g.policy.process.Voters, g.answered, g.policy.process.List.Applied())
 }
 
 // ping begins a measurement.
 func (g *PingGauge) ping(now protocol.Time) {
-	m := g.m
-	if m.Policy.member.OnTrial() {
+	process := &g.policy.process
+	if g.policy.member.OnTrial() {
 		if !g.majorityAnswered() { // the last one was queued or dropped behind its padding
 			g.burst = 0
 			return
 		}
 		for padding := range links.Padding(g.burst, g.BodyBytes) {
-			m.out.Send(protocol.GroupAcceptors, &protocol.LinkReport{Padding: padding}) // the way of an Accept, also without multicast
+			process.Out.Send(protocol.GroupAcceptors, &protocol.LinkReport{Padding: padding}) // the way of an Accept, also without multicast
 		}
 	}
 	g.sentAt = now
 	g.answered = g.answered[:0]
-	for _, id := range m.Voters.All().Members() {
+	for _, id := range process.Voters.All().Members() {
 		to := protocol.Peer{Role: protocol.RoleAcceptor, ID: id}
-		m.out.SendTo(to, &protocol.Ping{Target: to, Token: g.Token, At: now})
+		process.Out.SendTo(to, &protocol.Ping{Target: to, Token: g.Token, At: now})
 	}
 }
 
