@@ -198,13 +198,13 @@ func (s *Store) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap)) 
 }
 
 // rewriteMeta writes the keys of the bucket meta that a checkpoint otherwise leaves alone.
-func (s *Store) rewriteMeta(tx kv.Tx, named Images) error {
+func (f *storeFiles) rewriteMeta(tx kv.Tx, named Images) error {
 	if named != (Images{}) || tx.Get(BucketMeta, []byte(KeyImages)) != nil {
 		if err := named.write(tx); err != nil {
 			return err
 		}
 	}
-	return put(tx, BucketMeta, []byte(KeyIdentity), s.identity.encode())
+	return put(tx, BucketMeta, []byte(KeyIdentity), f.identity.encode())
 }
 
 // ReplaceChunk overwrites a damaged chunk with an intact copy, which the caller

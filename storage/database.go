@@ -76,82 +76,82 @@ func seal(tx kv.Tx, b kv.Bucket, key, value []byte) error {
 }
 
 // get returns a checked value, or nil if there is none. It is valid only during the transaction.
-func (s *Store) get(tx kv.Tx, b kv.Bucket, key []byte) ([]byte, error) {
+func (f *storeFiles) get(tx kv.Tx, b kv.Bucket, key []byte) ([]byte, error) {
 	sealed := tx.Get(b, key)
 	if sealed == nil {
 		return nil, nil
 	}
-	return s.unseal(b, key, sealed)
+	return f.unseal(b, key, sealed)
 }
 
 // getLong is get for a chunk or a piece. It returns a copy, in the memory of buffer if that is large enough.
-func (s *Store) getLong(tx kv.Tx, buffer []byte, b kv.Bucket, key []byte) ([]byte, error) {
+func (f *storeFiles) getLong(tx kv.Tx, buffer []byte, b kv.Bucket, key []byte) ([]byte, error) {
 	sealed := tx.Get(b, key)
 	if sealed == nil {
 		return nil, nil
 	}
-	value, err := s.logReader().load(tx, buffer, b, key, sealed)
+	value, err := f.logReader().load(tx, buffer, b, key, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.dbPath, err)
+		return nil, fmt.Errorf("%s: %w", f.dbPath, err)
 	}
 	return value, nil
 }
 
-func (s *Store) unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
-	value, err := s.logReader().Unseal(b, key, sealed)
+func (f *storeFiles) unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
+	value, err := f.logReader().Unseal(b, key, sealed)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", s.dbPath, err)
+		return nil, fmt.Errorf("%s: %w", f.dbPath, err)
 	}
 	return value, nil
 }
 
-func (s *Store) damaged(format string, args ...any) error {
-	return fmt.Errorf("%w: %s: %w", ErrCorrupt, s.dbPath, fmt.Errorf(format, args...))
+func (f *storeFiles) damaged(format string, args ...any) error {
+	return fmt.Errorf("%w: %s: %w", ErrCorrupt, f.dbPath, fmt.Errorf(format, args...))
 }
 
 // readState returns the state and the head, which is checked against the state. Both are
 // valid only during the transaction.
-func (s *Store) readState(tx kv.Tx) (st state, head []byte, err error) {
-	if st, err = s.readStateOnly(tx); err != nil {
+func (f *storeFiles) readState(tx kv.Tx) (st state, head []byte, err error) {
+	if st, err = f.readStateOnly(tx); err != nil {
 		return state{}, nil, err
 	}
-	if head, err = s.get(tx, BucketMeta, []byte(KeyHead)); err != nil {
+	if head, err = f.get(tx, BucketMeta, []byte(KeyHead)); err != nil {
 		return state{}, nil, err
 	}
 	if err := st.checkHead(head); err != nil {
-		return state{}, nil, s.damaged("%v", err)
+		return state{}, nil, f.damaged("%v", err)
 	}
 	return st, head, nil
 }
 
 // readStateOnly returns the state without reading the head.
-func (s *Store) readStateOnly(tx kv.Tx) (state, error) {
-	data, err := s.get(tx, BucketMeta, []byte(KeyState))
+func (f *storeFiles) readStateOnly(tx kv.Tx) (state, error) {
+	data, err := f.get(tx, BucketMeta, []byte(KeyState))
 	if err != nil {
 		return state{}, err
 	}
 	if data == nil {
-		return state{}, s.damaged("the state is missing")
+		return state{}, f.damaged("the state is missing")
 	}
 	st, err := decodeState(data)
 	if err != nil {
-		return state{}, s.damaged("%v", err)
+		return state{}, f.damaged("%v", err)
 	}
 	return st, nil
 }
 
 // readVotes calls do for every vote in ascending order, and checks the votes against st.
-func (s *Store) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) error {
+func (f *storeFiles) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) error {
 	var found state
 	err := tx.Each(BucketVotes, nil, func(key, sealed []byte) error {
-		value, err := s.unseal(BucketVotes, key, sealed)
+		value, err := f.unseal(BucketVotes, key, sealed)
 		if err != nil {
 			return err
 		}
 		found.addVote(key, value)
 		rec, err := protocol.DecodeRecord(protocol.RecordVoted, value)
 		if err != nil {
-			return s.damaged("vote %x: %v", key, err)
+			return f.damaged("vote %x: %v", key, err)
 		}
 		return do(rec.(*protocol.Voted).Vote)
 	})
@@ -159,7 +159,7 @@ func (s *Store) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) err
 		return err
 	}
 	if !found.sameVotes(st) {
-		return s.damaged("%d votes instead of the %d of the checkpoint, or others", found.Votes, st.Votes)
+		return f.damaged("%d votes instead of the %d of the checkpoint, or others", found.Votes, st.Votes)
 	}
 	return nil
 }

@@ -59,8 +59,8 @@ func refuseStored(o Options) error {
 
 // storedInDatabase describes data in the database that format did not write, if any.
 func storedInDatabase(o Options) (what string, err error) {
-	s := &Store{fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName)}
-	db, err := o.OpenDB(s.dbPath, false)
+	files := newStoreFiles(o.FS, o.Dir, Identity{})
+	db, err := o.OpenDB(files.dbPath, false)
 	if errors.Is(err, kv.ErrAbsent) {
 		return "", nil
 	}
@@ -71,7 +71,7 @@ func storedInDatabase(o Options) (what string, err error) {
 		if tx.Get(BucketMeta, []byte(KeyState)) == nil {
 			return nil
 		}
-		st, err := s.readStateOnly(tx)
+		st, err := files.readStateOnly(tx)
 		if _, unreserved := o.FS.Size(filepath.Join(o.Dir, datadir.Reserved)); unreserved == nil { // the format of a reserved store writes bindings
 			st.bindings = nil
 			st.Pins = 0

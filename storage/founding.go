@@ -33,7 +33,7 @@ func (s *Store) SaveFounding(v protocol.FoundingVote) error {
 // ReadFounding returns the founding that the store id in dir belongs to, or 0 if that is unknown.
 // The zero Identity stands for the store that has written the note.
 func ReadFounding(dir string, id Identity) protocol.FoundingID {
-	s := Store{fs: vfs.OS{}, dir: dir, identity: id}
+	s := Store{storeFiles: newStoreFiles(vfs.OS{}, dir, id)}
 	vote, _ := s.Founding() // zero if the note is damaged
 	return vote.Decided()
 }

@@ -17,7 +17,7 @@ func FuzzStoredValue(f *testing.F) {
 	f.Add(NumberKey(1), []byte{}, []byte{1, 2, 3}, uint8(7))
 	f.Add([]byte{}, []byte("x"), []byte("xxxx"), uint8(31))
 	f.Fuzz(func(t *testing.T, key, value, raw []byte, bit uint8) {
-		s := &Store{dbPath: "/db"}
+		s := &storeFiles{dbPath: "/db"}
 		if got, err := s.unseal(BucketMeta, key, raw); err == nil && checksum(BucketMeta, key, got) != binary.LittleEndian.Uint32(raw[len(got):]) {
 			t.Fatalf("%x was accepted", raw)
 		}
@@ -58,7 +58,7 @@ func FuzzCheckpoint(f *testing.F) {
 			}
 			return put(tx, BucketVotes, key, value)
 		}))
-		s := &Store{dbPath: "/db"}
+		s := &storeFiles{dbPath: "/db"}
 		err = db.View(func(tx kv.Tx) error {
 			st, got, err := s.readState(tx)
 			if err != nil {

@@ -23,7 +23,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if o, err = o.withDefaults(); err != nil {
 		return false, err
 	}
-	s := &Store{fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName)}
+	s := &Store{storeFiles: newStoreFiles(o.FS, o.Dir, Identity{})}
 	defer func() { err = errors.Join(err, s.release()) }()
 	head, inLog, err := s.openDamagedHead(o)
 	if err != nil || head == nil {

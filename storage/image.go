@@ -357,14 +357,14 @@ func DecodeNamedImages(value []byte) (i Images, err error) {
 }
 
 // readImages reads the named images and checks them against the state.
-func (s *Store) readImages(tx kv.Tx) (Images, error) {
-	data, err := s.get(tx, BucketMeta, []byte(KeyImages))
+func (f *storeFiles) readImages(tx kv.Tx) (Images, error) {
+	data, err := f.get(tx, BucketMeta, []byte(KeyImages))
 	if err != nil || data == nil {
 		return Images{}, err
 	}
 	named, err := DecodeNamedImages(data)
 	if err != nil {
-		return Images{}, s.damaged("%v", err)
+		return Images{}, f.damaged("%v", err)
 	}
 	return named, nil
 }

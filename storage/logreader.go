@@ -32,8 +32,6 @@ func (e *SegmentError) Error() string { return e.Err.Error() }
 
 func (e *SegmentError) Unwrap() error { return e.Err }
 
-func (s *Store) logReader() Log { return Log{s.fs, s.dir} }
-
 // Unseal checks a value of the database and returns it without its checksum, and with
 // references replaced by the log data.
 func (l Log) Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {

@@ -48,12 +48,12 @@ func (s *Store) loadNote(name string) ([]byte, error) {
 	return data[noteHeader:end], nil
 }
 
-func (s *Store) writeNote(name string, content []byte) error {
-	return vfs.Replace(s.fs, filepath.Join(s.dir, name), s.encodeNote(content))
+func (f *storeFiles) writeNote(name string, content []byte) error {
+	return vfs.Replace(f.fs, filepath.Join(f.dir, name), f.encodeNote(content))
 }
 
-func (s *Store) encodeNote(content []byte) []byte {
-	b := append(binary.LittleEndian.AppendUint64(nil, uint64(s.identity.Store)), content...)
+func (f *storeFiles) encodeNote(content []byte) []byte {
+	b := append(binary.LittleEndian.AppendUint64(nil, uint64(f.identity.Store)), content...)
 	return binary.LittleEndian.AppendUint32(b, crc.Of(b))
 }
 

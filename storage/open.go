@@ -103,10 +103,14 @@ func Open(o Options) (*Store, Restored, error) {
 		return nil, Restored{}, err
 	}
 	s := &Store{
-		dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), fs: o.FS, journal: o.Journal,
-		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes), logBytes: cmp.Or(o.LogBytes, defaultLogBytes), shortHead: minHeadInLog, pins: make(map[*Pin]uint64),
+		storeFiles:       newStoreFiles(o.FS, o.Dir, Identity{}),
+		journal:          o.Journal,
+		onDamage:         o.OnDamage,
+		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes),
+		shortHead:        minHeadInLog,
+		logBytes:         cmp.Or(o.LogBytes, defaultLogBytes),
+		pins:             make(map[*Pin]uint64),
 	}
-	s.onDamage = o.OnDamage
 	restored, err := s.open(o)
 	if err != nil {
 		s.release()
@@ -280,18 +284,18 @@ func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
 }
 
 // checkIdentity returns an error unless the database has the identity of this store.
-func (s *Store) checkIdentity(tx kv.Tx) error {
-	data, err := s.get(tx, BucketMeta, []byte(KeyIdentity))
+func (f *storeFiles) checkIdentity(tx kv.Tx) error {
+	data, err := f.get(tx, BucketMeta, []byte(KeyIdentity))
 	if err != nil {
 		return err
 	}
 	switch id, err := DecodeIdentity(data); {
 	case data == nil:
-		return s.damaged("the identity is missing")
+		return f.damaged("the identity is missing")
 	case err != nil:
-		return s.damaged("identity: %v", err)
-	case id != s.identity:
-		return s.damaged("it belongs to another store, %s: put the right one back", id)
+		return f.damaged("identity: %v", err)
+	case id != f.identity:
+		return f.damaged("it belongs to another store, %s: put the right one back", id)
 	}
 	return nil
 }

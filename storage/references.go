@@ -63,9 +63,9 @@ func (s *Store) dropReference(tx kv.Tx, key []byte) (referred bool, err error) {
 }
 
 // eachReference calls do for the chunks that refer to the log, in ascending order.
-func (s *Store) eachReference(tx kv.Tx, do func(chunk, segment uint64) error) error {
+func (f *storeFiles) eachReference(tx kv.Tx, do func(chunk, segment uint64) error) error {
 	return tx.Each(BucketInLog, nil, func(key, sealed []byte) error {
-		chunk, segment, err := s.decodeReference(key, sealed)
+		chunk, segment, err := f.decodeReference(key, sealed)
 		if err != nil {
 			return err
 		}
@@ -74,15 +74,15 @@ func (s *Store) eachReference(tx kv.Tx, do func(chunk, segment uint64) error) er
 }
 
 // decodeReference checks and decodes an item of BucketInLog.
-func (s *Store) decodeReference(key, sealed []byte) (chunk, segment uint64, err error) {
-	value, err := s.unseal(BucketInLog, key, sealed)
+func (f *storeFiles) decodeReference(key, sealed []byte) (chunk, segment uint64, err error) {
+	value, err := f.unseal(BucketInLog, key, sealed)
 	if err != nil {
 		return 0, 0, err
 	}
 	chunk, err = DecodeNumberKey(key)
 	segment, n := binary.Uvarint(value)
 	if err != nil || n != len(value) || segment == 0 {
-		return 0, 0, s.damaged("chunk %x refers to a segment %x of the log", key, value)
+		return 0, 0, f.damaged("chunk %x refers to a segment %x of the log", key, value)
 	}
 	return chunk, segment, nil
 }

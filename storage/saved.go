@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -45,7 +44,7 @@ func openSaved(o Options) (*Saved, error) {
 	if err := refuseUnreplayed(o); err != nil {
 		return nil, err
 	}
-	s := &Store{identity: id, fs: o.FS, dir: o.Dir, dbPath: filepath.Join(o.Dir, DatabaseName), readOnly: true}
+	s := &Store{storeFiles: newStoreFiles(o.FS, o.Dir, id), readOnly: true}
 	r, err := s.readDatabase(o)
 	if err != nil {
 		return nil, errors.Join(err, s.release())

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"encoding/binary"
-	"path/filepath"
 
 	"paxos/internal/folder/datadir"
 	"paxos/storage/kv"
@@ -75,5 +74,3 @@ func (s *Store) Evict() {
 		e.Evict(f.Path)
 	}
 }
-
-func (s *Store) logDir() string { return filepath.Join(s.dir, LogName) }

@@ -20,11 +20,8 @@ import (
 // ReleaseSpace and ReadAgain, and a third one may use an ImageWriter. Each Save method is for one
 // goroutine at a time. All other methods except Close are safe for concurrent use.
 type Store struct {
-	dir      string
-	dbPath   string
-	identity Identity
+	storeFiles
 	lock     io.Closer
-	fs       vfs.FS
 	log      *wal.Log
 	journal  *wal.Journal // shares the log's syncs with other stores; may be nil
 	votes    votePositions

@@ -30,6 +30,6 @@ func (s *Store) MarkDiverged() error { return s.mark(DivergedName) }
 // vote after a restart, if the peer that has seen more of it is down by then.
 func (s *Store) MarkOutdated() error { return s.mark(OutdatedName) }
 
-func (s *Store) mark(name string) error {
-	return vfs.Replace(s.fs, filepath.Join(s.dir, name), s.identity.encode())
+func (f *storeFiles) mark(name string) error {
+	return vfs.Replace(f.fs, filepath.Join(f.dir, name), f.identity.encode())
 }
