@@ -141,10 +141,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		s.installs++
 	}
 	s.images.Store(&named)
-	s.count(func(st *Stats) {
-		st.Checkpoints++
-		st.SavedBytes += size
-	})
+	s.counters.add(Stats{Checkpoints: 1, SavedBytes: size})
 	if replacesUnread := s.unread && c.Recovered; replacesUnread {
 		s.unread = false
 		if err := s.releaseJournal(); err != nil {
@@ -316,7 +313,7 @@ func (s *Store) PutChunks(chunks []Chunk) error {
 		err = s.commitChunks(last)
 	}
 	if err == nil {
-		s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
+		s.counters.add(Stats{SavedBytes: chunkBytes(chunks)})
 	}
 	return err
 }

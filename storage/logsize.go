@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"paxos/storage/kv"
-	"paxos/vfs"
 )
 
 // defaultLogBytes is the default of Options.LogBytes.
@@ -88,27 +87,6 @@ func (s *Store) freeSpares() error {
 	return nil
 }
 
-// evictBytes is how much is written to the database between two evictions.
-const evictBytes = 32 << 20
-
-// EvictDatabase drops the database from the kernel's cache, if it has grown by evictBytes since the last
-// time. It is for a database that grows quickly: the next chunks then get the same memory, which
-// costs far less than finding more. It does nothing if sections were read meanwhile, because their readers need the cache.
-func (s *Store) EvictDatabase() {
-	s.statsMu.Lock()
-	due := s.stats.SavedBytes-s.savedBytesSeen >= evictBytes
-	if due {
-		read := s.sectionsRead.Load()
-		due = read == s.sectionsReadSeen
-		s.savedBytesSeen = s.stats.SavedBytes
-		s.sectionsReadSeen = read
-	}
-	s.statsMu.Unlock()
-	if e, ok := s.fs.(vfs.Evicter); ok && due {
-		e.Evict(s.dbPath)
-	}
-}
-
 // firstAllowed returns the first segment of a log of the maximum size.
 func (s *Store) firstAllowed() uint64 {
 	end, most := s.log.End().Segment, uint64(max(s.maxLogBytes()/s.log.SegmentBytes(), 1))
@@ -135,6 +113,6 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 	if err != nil {
 		return err
 	}
-	s.count(func(st *Stats) { st.SavedBytes += chunkBytes(chunks) })
+	s.counters.add(Stats{SavedBytes: chunkBytes(chunks)})
 	return s.dropFront("move")
 }

@@ -36,7 +36,7 @@ func (s *Store) Pin() (*Pin, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pin a view of the database: %w", err)
 	}
-	pin := &Pin{Pin: held, Durable: s.log.End(), updateSteps: s.updateSteps.Load()}
+	pin := &Pin{Pin: held, Durable: s.log.End(), updateSteps: s.counters.updateSteps.Load()}
 	s.pins[pin] = s.firstNeeded()
 	return pin, nil
 }
@@ -62,7 +62,7 @@ func (s *Store) forgetLostPins() {
 // releaseOlderPins releases the pins that keep space: those from before the last transaction. The caller holds databaseMu.
 func (s *Store) releaseOlderPins() {
 	for pin := range s.pins {
-		if pin.updateSteps != s.updateSteps.Load() {
+		if pin.updateSteps != s.counters.updateSteps.Load() {
 			pin.Release()
 		}
 	}

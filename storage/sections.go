@@ -85,7 +85,7 @@ var sectionBuffers scratch.Pool[section.Buffer]
 func (s *Store) ReadSections(at section.Place, use func(section.Section) bool) bool {
 	found := s.readSections(at, use)
 	if found {
-		s.sectionsRead.Add(1)
+		s.counters.sectionsRead.Add(1)
 	}
 	return found
 }

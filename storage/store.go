@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"sync/atomic"
 
 	"paxos/internal/core/logged"
@@ -43,9 +42,7 @@ type Store struct {
 	logBytes         int64          // size of the log beyond which its oldest values move to the database
 	shortHead        int            // size below which the head's entries are copied: minHeadInLog, except in tests
 
-	indexing     atomic.Bool   // see SetIndexing
-	updateSteps  atomic.Uint64 // beginnings and ends of transactions
-	sectionsRead atomic.Uint64 // calls of ReadSections that have found their section
+	indexing atomic.Bool // see SetIndexing
 
 	learned  atomic.Uint64 // the last instance whose decision is durable
 	logLimit atomic.Int64  // set by LimitLog; 0: none
@@ -68,10 +65,7 @@ type Store struct {
 	writing    map[uint32]bool        // generations being written
 	holds      map[*Hold]bool         // active holds
 
-	statsMu          sync.Mutex
-	stats            Stats
-	savedBytesSeen   uint64 // stats.SavedBytes when an eviction of the database was last due
-	sectionsReadSeen uint64 // sectionsRead at the same moment
+	counters counters
 }
 
 // Identity returns the identity of the store.
@@ -219,19 +213,13 @@ func (s *Store) update(doing string, change func(kv.Tx) error) error {
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	s.updateSteps.Add(1)
-	defer s.updateSteps.Add(1)
+	s.counters.updateSteps.Add(1)
+	defer s.counters.updateSteps.Add(1)
 	if err := s.db.Update(change); err != nil {
 		return s.fail(doing, err)
 	}
-	s.count(func(st *Stats) { st.Transactions++ })
+	s.counters.add(Stats{Transactions: 1})
 	return nil
-}
-
-// DatabaseProgress returns the number of transactions that have ended, and whether another one runs. It never waits for the disk.
-func (s *Store) DatabaseProgress() (done uint64, pending bool) {
-	steps := s.updateSteps.Load()
-	return steps / 2, steps%2 == 1
 }
 
 // Close closes the store, after writing the final checkpoint unless it is nil or the store has
@@ -265,33 +253,4 @@ func (s *Store) release() error {
 		errs = append(errs, s.lock.Close())
 	}
 	return errors.Join(errs...)
-}
-
-// Stats holds counters since Open and current sizes.
-type Stats struct {
-	Log           wal.Stats // fdatasyncs, commits, bytes, files
-	Checkpoints   uint64
-	Transactions  uint64 // of the database, with two or three fsyncs each
-	SavedBytes    uint64 // heads, votes and chunks written to the database
-	SectionsRead  uint64 // by ReadSections
-	DatabaseBytes int64  // size of the database file
-}
-
-// Stats returns the current statistics.
-func (s *Store) Stats() Stats {
-	s.statsMu.Lock()
-	st := s.stats
-	s.statsMu.Unlock()
-	st.Log = s.log.Stats()
-	st.SectionsRead = s.sectionsRead.Load()
-	if size, err := s.db.Size(); err == nil { // DatabaseBytes stays 0 on error
-		st.DatabaseBytes = size
-	}
-	return st
-}
-
-func (s *Store) count(change func(*Stats)) {
-	s.statsMu.Lock()
-	defer s.statsMu.Unlock()
-	change(&s.stats)
 }
