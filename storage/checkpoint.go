@@ -130,12 +130,9 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	}
 	// The checkpoint is durable. Only from here on may the log that it replaces be given up (rule 7).
 	s.setLast(next)
-	s.headSegment = 0
-	if head != nil {
-		s.headSegment = head.first()
-	}
+	s.front.setHead(head)
 	s.decided.add(c.Decided, &s.votes)
-	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.firstAllowed())
+	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.front.firstAllowed(s.log))
 	if c.Image != nil {
 		delete(s.writing, c.Image.image.Generation)
 		s.installs++
@@ -172,32 +169,6 @@ func (s *Store) nextState(c *Checkpoint) state {
 
 // trimKeys limits the trimmed chunks that a checkpoint deletes. It exceeds the chunks of a usual one.
 const trimKeys = 16 * dropKeys
-
-// dropFront drops the log before the last durable checkpoint (rule 7), except segments that the
-// database refers to or may refer to next. after names the work that has released them.
-func (s *Store) dropFront(after string) error {
-	first := s.pinned(s.votes.firstSegment(s.firstNeeded()))
-	s.logFrontMu.Lock() // waits for readers, whose older transactions may refer to these segments
-	s.decided.from = max(s.decided.from, first)
-	err := s.log.DropBefore(Position{Segment: first})
-	s.logFrontMu.Unlock()
-	if err != nil {
-		return s.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
-	}
-	if err := s.log.Prepare(); err != nil { // here, so that a vote need not wait for a new file
-		return s.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
-	}
-	return nil
-}
-
-// firstNeeded returns the first segment that the database needs, for replay or for references.
-func (s *Store) firstNeeded() uint64 {
-	first := s.last.Covers.Segment
-	if s.headSegment > 0 {
-		first = min(first, s.headSegment)
-	}
-	return s.references.firstSegment(first)
-}
 
 // chunkBytes returns the size of the chunks in the database.
 func chunkBytes(chunks []Chunk) (n uint64) {

@@ -218,7 +218,7 @@ func (s *Store) ReplaceChunk(c Chunk) error {
 		if tx.Get(BucketChunks, key) == nil {
 			return nil
 		}
-		if _, err := s.dropReference(tx, key); err != nil {
+		if _, err := s.front.references.drop(tx, &s.storeFiles, key); err != nil {
 			return err
 		}
 		return s.writeChunk(tx, c)

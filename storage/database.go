@@ -184,7 +184,7 @@ func (s *Store) writeChunk(tx kv.Tx, c Chunk) error {
 	key := NumberKey(c.Number)
 	switch {
 	case c.InLog != nil:
-		return s.putReferring(tx, key, c.InLog)
+		return s.front.references.putChunk(tx, key, c.InLog)
 	case c.Room:
 		return seal(tx, BucketChunks, key, c.Data)
 	}

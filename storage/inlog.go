@@ -143,23 +143,6 @@ func putInLog(tx kv.Tx, b kv.Bucket, key []byte, v *InLog) error {
 // plain value with the same bytes.
 func inLogSum(b kv.Bucket, key, value []byte) uint32 { return checksum(b+" in log", key, value) }
 
-// openInLog reads which chunks, and whether the head, refer to the log. readState has checked the
-// head.
-func (s *Store) openInLog(tx kv.Tx) error {
-	head := []byte(KeyHead)
-	if value, inLog, _ := unsealed(BucketMeta, head, tx.Get(BucketMeta, head)); inLog {
-		v, err := decodeInLog(value)
-		if err != nil {
-			return s.damaged("%v", err)
-		}
-		s.headSegment = v.first()
-	}
-	return s.eachReference(tx, func(_, segment uint64) error {
-		s.references.add(segment, 1)
-		return nil
-	})
-}
-
 // lastReference returns the end of the last bytes in the log that the database refers to, or the
 // zero Position if there are none. These bytes are durable (invariant 1). It ignores damaged
 // values, which are reported when they are read.

@@ -55,7 +55,7 @@ func TestAProgramOfFormat1RefusesAStoreOfFormat2(t *testing.T) {
 // transactions. The segments that these refer to must be kept too.
 func TestReferencesOfAllTransactionsKeepTheLog(t *testing.T) {
 	w := opened1(t)
-	w.store.transactionBytes, w.store.logBytes = 1, 1<<20
+	w.store.transactionBytes, w.store.front.logBytes = 1, 1<<20
 	votesIn(t, w, 1, 2)
 	c := w.freeze(2)
 	entries := []protocol.Extract{{Instance: 1, Block: vote(5, 1).Vote.Value}}
@@ -118,7 +118,7 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
-	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.references[0].segment)
+	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.front.references[0].segment)
 	pin, err := w.store.Pin()
 	must(t, err)
 	must(t, w.shortenAll())

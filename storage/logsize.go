@@ -10,29 +10,16 @@ import (
 // defaultLogBytes is the default of Options.LogBytes.
 const defaultLogBytes = 1 << 30
 
-// minLimitSegments is the lowest limit that LimitLog sets. With the usual segments, the log then
-// holds the longest incomplete chunk, which every checkpoint would otherwise copy.
-const minLimitSegments = 8
-
 // LimitLog lowers the size of the log beyond which values are due to move to the database, to no
 // less than eight segments. It never raises the size above Options.LogBytes, and 0 returns to that.
 // The limit is not durable.
-func (s *Store) LimitLog(bytes int64) { s.logLimit.Store(bytes) }
-
-// maxLogBytes returns Options.LogBytes, as lowered by LimitLog.
-func (s *Store) maxLogBytes() int64 {
-	if limit := s.logLimit.Load(); limit > 0 {
-		return min(s.logBytes, max(limit, minLimitSegments*s.log.SegmentBytes()))
-	}
-	return s.logBytes
-}
+func (s *Store) LimitLog(bytes int64) { s.front.limit.Store(bytes) }
 
 // Backlog returns by how many bytes the chunks that refer to the log make it exceed Options.LogBytes.
 func (s *Store) Backlog() int64 {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	limit := s.firstAllowed()
-	return int64(limit-s.references.firstSegment(limit)) * s.log.SegmentBytes()
+	return s.front.backlog(s.log)
 }
 
 // FirstExcess returns the numbers of the oldest chunks that refer to the log, in ascending order
@@ -41,13 +28,8 @@ func (s *Store) Backlog() int64 {
 func (s *Store) FirstExcess(most int) (numbers []uint64) {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	limit, want := s.firstAllowed(), 0
-	for _, r := range s.references {
-		if r.segment >= limit || want == most {
-			break
-		}
-		want = min(want+r.chunks, most)
-	}
+	limit := s.front.firstAllowed(s.log)
+	want := s.front.references.countBefore(limit, most)
 	if want == 0 {
 		return nil
 	}
@@ -87,12 +69,6 @@ func (s *Store) freeSpares() error {
 	return nil
 }
 
-// firstAllowed returns the first segment of a log of the maximum size.
-func (s *Store) firstAllowed() uint64 {
-	end, most := s.log.End().Segment, uint64(max(s.maxLogBytes()/s.log.SegmentBytes(), 1))
-	return max(end, most) - most + 1
-}
-
 // MoveChunks replaces chunks that refer to the log with copies of the same content.
 // An error is permanent (rule 9).
 func (s *Store) MoveChunks(chunks []Chunk) error {
@@ -100,7 +76,7 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 	defer s.databaseMu.Unlock()
 	err := s.update(fmt.Sprintf("move %d chunks out of the log", len(chunks)), func(tx kv.Tx) error {
 		for _, c := range chunks {
-			referred, err := s.dropReference(tx, NumberKey(c.Number))
+			referred, err := s.front.references.drop(tx, &s.storeFiles, NumberKey(c.Number))
 			if err == nil && referred { // otherwise dropped in the meantime, because an image covers it
 				err = s.writeChunk(tx, c)
 			}

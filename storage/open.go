@@ -108,8 +108,7 @@ func Open(o Options) (*Store, Restored, error) {
 		onDamage:         o.OnDamage,
 		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes),
 		shortHead:        minHeadInLog,
-		logBytes:         cmp.Or(o.LogBytes, defaultLogBytes),
-		pins:             make(map[*Pin]uint64),
+		front:            logFront{logBytes: cmp.Or(o.LogBytes, defaultLogBytes), pins: make(map[*Pin]uint64)},
 	}
 	restored, err := s.open(o)
 	if err != nil {
@@ -192,8 +191,8 @@ func (s *Store) restore(o Options) (Restored, error) {
 	var report wal.Report
 	log := logOptions(o, s.identity)
 	log.Sync = o.Sync
-	log.KeepFrom = s.firstNeeded() // the database may refer to values before the start of the replay
-	log.Durable = s.lastReference  // a batch that the database refers to was durable, so it cannot be torn
+	log.KeepFrom = s.front.firstNeeded(s.last.Covers) // the database may refer to values before the start of the replay
+	log.Durable = s.lastReference                     // a batch that the database refers to was durable, so it cannot be torn
 	log.Journal = o.Journal
 	log.OnGap = r.gap
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
@@ -276,7 +275,7 @@ func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
 	if err := s.openImages(tx, &st); err != nil {
 		return err
 	}
-	if err := s.openInLog(tx); err != nil {
+	if err := s.front.open(tx, &s.storeFiles); err != nil {
 		return err
 	}
 	r.checkpoint(st, head)

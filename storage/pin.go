@@ -30,14 +30,14 @@ func (s *Store) Pin() (*Pin, error) {
 	if !ok {
 		return nil, errors.New("this database cannot be pinned")
 	}
-	s.databaseMu.Lock() // no checkpoint between the view and firstNeeded
+	s.databaseMu.Lock() // no checkpoint between the view and the record of the segments that it needs
 	defer s.databaseMu.Unlock()
 	held, err := db.Pin()
 	if err != nil {
 		return nil, fmt.Errorf("pin a view of the database: %w", err)
 	}
 	pin := &Pin{Pin: held, Durable: s.log.End(), updateSteps: s.counters.updateSteps.Load()}
-	s.pins[pin] = s.firstNeeded()
+	s.front.pin(pin, s.last.Covers)
 	return pin, nil
 }
 
@@ -45,43 +45,7 @@ func (s *Store) Pin() (*Pin, error) {
 func (s *Store) Pinned() bool {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	s.forgetLostPins()
-	return len(s.pins) > 0
-}
-
-func (s *Store) forgetLostPins() {
-	for pin := range s.pins {
-		select {
-		case <-pin.Lost():
-			delete(s.pins, pin)
-		default:
-		}
-	}
-}
-
-// releaseOlderPins releases the pins that keep space: those from before the last transaction. The caller holds databaseMu.
-func (s *Store) releaseOlderPins() {
-	for pin := range s.pins {
-		if pin.updateSteps != s.counters.updateSteps.Load() {
-			pin.Release()
-		}
-	}
-}
-
-// pinned returns the first segment that a pin needs, at most first. It releases pins that make
-// the log too long. The caller holds databaseMu.
-func (s *Store) pinned(first uint64) uint64 {
-	limit := s.firstAllowed()
-	for pin, needed := range s.pins {
-		if needed < min(first, limit) {
-			pin.Release()
-		}
-	}
-	s.forgetLostPins()
-	for _, needed := range s.pins {
-		first = min(first, needed)
-	}
-	return first
+	return s.front.hasPins()
 }
 
 // PinAnswer is the answer of a running process to a connection to its inspect socket: one line of

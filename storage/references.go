@@ -38,27 +38,38 @@ func (r references) firstSegment(most uint64) uint64 {
 	return min(most, r[0].segment)
 }
 
-// putReferring stores a chunk that refers to the log.
-func (s *Store) putReferring(tx kv.Tx, key []byte, v *InLog) error {
-	s.references.add(v.first(), 1)
+// countBefore returns how many chunks need a segment before limit, but no more than most.
+func (r references) countBefore(limit uint64, most int) (n int) {
+	for _, s := range r {
+		if s.segment >= limit || n == most {
+			break
+		}
+		n = min(n+s.chunks, most)
+	}
+	return n
+}
+
+// putChunk stores a chunk that refers to the log.
+func (r *references) putChunk(tx kv.Tx, key []byte, v *InLog) error {
+	r.add(v.first(), 1)
 	if err := put(tx, BucketInLog, key, binary.AppendUvarint(nil, v.first())); err != nil {
 		return err
 	}
 	return putInLog(tx, BucketChunks, key, v)
 }
 
-// dropReference records that a chunk no longer refers to the log, and reports whether it did. The
+// drop records that a chunk no longer refers to the log, and reports whether it did. The
 // caller replaces or deletes the chunk in the same transaction.
-func (s *Store) dropReference(tx kv.Tx, key []byte) (referred bool, err error) {
+func (r *references) drop(tx kv.Tx, files *storeFiles, key []byte) (referred bool, err error) {
 	sealed := tx.Get(BucketInLog, key)
 	if sealed == nil {
 		return false, nil
 	}
-	_, segment, err := s.decodeReference(key, sealed)
+	_, segment, err := files.decodeReference(key, sealed)
 	if err != nil {
 		return false, err
 	}
-	s.references.add(segment, -1)
+	r.add(segment, -1)
 	return true, tx.Delete(BucketInLog, key)
 }
 

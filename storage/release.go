@@ -21,13 +21,13 @@ func (s *Store) ReleaseSpace() (more bool, err error) {
 		return false, err
 	}
 	if s.diskLow.Load() { // a trim must free space; the reader continues in a new view, or gets an error
-		s.releaseOlderPins()
+		s.front.releaseOlderPins(s.counters.updateSteps.Load())
 	}
 	// Dropped chunks may have referred to the log, and an idle store has no next checkpoint.
 	if err := s.dropFront("deletion"); err != nil {
 		return false, err
 	}
-	if s.log.Stats().Spares > spareFiles(s.maxLogBytes(), s.log.SegmentBytes()) {
+	if s.log.Stats().Spares > spareFiles(s.front.maxBytes(s.log), s.log.SegmentBytes()) {
 		if err := s.freeSpares(); err != nil {
 			return false, err
 		}
@@ -36,7 +36,7 @@ func (s *Store) ReleaseSpace() (more bool, err error) {
 	if !ok {
 		return false, nil
 	}
-	slack := min(slackBytes, s.logBytes/4)
+	slack := min(slackBytes, s.front.logBytes/4)
 	if s.diskLow.Load() { // appends are refused until the file system has the space
 		slack = 0
 	}

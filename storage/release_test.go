@@ -67,7 +67,7 @@ func TestTheSpaceOfDroppedChunksComesBack(t *testing.T) {
 // longLog returns a store whose only chunk refers to the first of at least 12 segments.
 func longLog(t *testing.T) *world {
 	w := opened1(t)
-	w.store.logBytes = 100 * w.store.log.SegmentBytes()
+	w.store.front.logBytes = 100 * w.store.log.SegmentBytes()
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
 	last := protocol.Instance(1)

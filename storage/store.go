@@ -39,25 +39,21 @@ type Store struct {
 	last             state          // state of the last durable checkpoint
 	unread           bool           // the log after last.Covers has blocks that Open could not read; see unread.go
 	transactionBytes int            // limit for the image pieces in one transaction; chunks get checkpointFactor times as much
-	logBytes         int64          // size of the log beyond which its oldest values move to the database
 	shortHead        int            // size below which the head's entries are copied: minHeadInLog, except in tests
 
 	indexing atomic.Bool // see SetIndexing
 
-	learned  atomic.Uint64 // the last instance whose decision is durable
-	logLimit atomic.Int64  // set by LimitLog; 0: none
-	diskLow  atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
+	learned atomic.Uint64 // the last instance whose decision is durable
+	diskLow atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 
 	bound         promiseBound  // belongs to the goroutine that calls Commit
 	promisedRound atomic.Uint64 // the round of last.Promised, which Commit reads without databaseMu
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
-	logFrontMu  disklock.RWMutex
-	pins        map[*Pin]uint64 // first segment that each pin needs
-	headSegment uint64          // first segment that the head refers to; 0: none
-	floor       uint64          // the highest Checkpoint.Floor since the start
-	references  references      // guarded by databaseMu
+	logFrontMu disklock.RWMutex
+	floor      uint64 // the highest Checkpoint.Floor since the start
+	front      logFront
 
 	images     atomic.Pointer[Images] // replaced with databaseMu locked
 	generation uint32                 // of the last image begun
