@@ -94,16 +94,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	if head == nil {
 		size += uint64(protocol.ExtractBytes(c.HeadEntries))
 	}
-	named := s.Images()
-	if c.Image != nil {
-		named = c.Image.install(c.ImageIndex, named, c.ChunkCount)
-	}
-	s.floor = max(s.floor, c.Floor)
-	// During a catch-up, the floor is a peer's and may be ahead of this list. The checkpoint records
-	// it only up to ChunkCount, because Open takes more dropped chunks than the list has for damage.
-	c.Floor = min(s.floor, c.ChunkCount)
-	trims := c.Floor > named.Kept
-	named.Kept = max(named.Kept, c.Floor)
+	named, trims := s.images.prepare(&c)
 	last, err := s.writeFullTransactions(c.Chunks)
 	if err != nil {
 		return err
@@ -119,7 +110,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 			}
 		}
 		if trims { // in the same transaction, so that a policy costs no further sync
-			if err := s.deleteChunks(tx, s.chunksBelow(tx, named.Kept, trimKeys)); err != nil {
+			if err := s.deleteChunks(tx, s.images.chunksBelow(tx, named.Kept, trimKeys, s.diskLow.Load())); err != nil {
 				return err
 			}
 		}
@@ -133,11 +124,7 @@ func (s *Store) checkpoint(c Checkpoint) error {
 	s.front.setHead(head)
 	s.decided.add(c.Decided, &s.votes)
 	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.front.firstAllowed(s.log))
-	if c.Image != nil {
-		delete(s.writing, c.Image.image.Generation)
-		s.installs++
-	}
-	s.images.Store(&named)
+	s.images.checkpointed(&c, named)
 	s.counters.add(Stats{Checkpoints: 1, SavedBytes: size})
 	if replacesUnread := s.unread && c.Recovered; replacesUnread {
 		s.unread = false

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"math"
 
 	"paxos/internal/folder/datadir"
 	"paxos/protocol"
@@ -88,7 +87,7 @@ func pieceSum(p Piece) uint64 {
 }
 
 // Images returns the named images.
-func (s *Store) Images() Images { return *s.images.Load() }
+func (s *Store) Images() Images { return s.images.current() }
 
 // ImagePiece returns a piece of an image, or nil if the image is not named any more.
 func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
@@ -124,12 +123,7 @@ func (s *Store) BeginImage() (*ImageWriter, error) {
 	if err := s.firstErr.get(); err != nil {
 		return nil, err
 	}
-	if s.generation == math.MaxInt32 {
-		panic("storage: a store has two thousand million images in its life at most")
-	}
-	s.generation++
-	s.writing[s.generation] = true
-	return &ImageWriter{store: s, image: Image{Generation: s.generation}}, nil
+	return &ImageWriter{store: s, image: Image{Generation: s.images.begin()}}, nil
 }
 
 // Put adds a piece, whose Data must not be modified afterwards. Pieces may be added in any order,
@@ -199,7 +193,7 @@ func (w *ImageWriter) finish(index uint64, add func(Image, Images) Images) error
 func (s *Store) nameImage(image Image, add func(Image, Images) Images) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
-	delete(s.writing, image.Generation)
+	s.images.end(image.Generation)
 	named := add(image, s.Images())
 	if named == s.Images() {
 		return nil
@@ -212,14 +206,14 @@ func (s *Store) setImages(doing string, named Images) error {
 	if err := s.update(doing, named.write); err != nil {
 		return err
 	}
-	s.images.Store(&named)
+	s.images.named.Store(&named)
 	return nil
 }
 
 // Abort discards the image.
 func (w *ImageWriter) Abort() error {
 	w.store.databaseMu.Lock()
-	delete(w.store.writing, w.image.Generation)
+	w.store.images.end(w.image.Generation)
 	w.store.databaseMu.Unlock()
 	return w.store.dropUnneeded()
 }
@@ -257,7 +251,7 @@ func (s *Store) dropSome() (more bool, err error) {
 	const doing = "drop what images stand for"
 	var chunks, pieces [][]byte
 	err = s.view(doing, func(tx kv.Tx) error {
-		chunks, pieces = s.chunksBelow(tx, max(s.Images().Kept, s.floor), dropKeys), s.unneededPieces(tx)
+		chunks, pieces = s.images.unneeded(tx, s.diskLow.Load())
 		return nil
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
@@ -295,54 +289,6 @@ func deleteAll(tx kv.Tx, b kv.Bucket, keys [][]byte) error {
 // errEnough stops an iteration over keys.
 var errEnough = errors.New("enough")
 
-// chunksBelow returns the keys of the first chunks below kept that are not held, but no more than most.
-func (s *Store) chunksBelow(tx kv.Tx, kept uint64, most int) (keys [][]byte) {
-	kept = s.firstHeldChunk(kept)
-	_ = tx.Keys(BucketChunks, nil, func(key []byte) error {
-		if len(keys) == most || binary.BigEndian.Uint64(key) >= kept {
-			return errEnough
-		}
-		keys = append(keys, append([]byte(nil), key...))
-		return nil
-	})
-	return keys
-}
-
-// unneededPieces returns the keys of some pieces of images that are neither
-// named, held nor being written.
-func (s *Store) unneededPieces(tx kv.Tx) (keys [][]byte) {
-	named := s.Images()
-	for _, g := range generations(tx) {
-		if g == named.Newest.Generation || g == named.Before.Generation || s.writing[g] || s.isHeld(g) {
-			continue
-		}
-		_ = tx.Keys(BucketImages, PieceKey(g, 0), func(key []byte) error {
-			if len(keys) == dropKeys || binary.BigEndian.Uint32(key) != g {
-				return errEnough
-			}
-			keys = append(keys, append([]byte(nil), key...))
-			return nil
-		})
-	}
-	return keys
-}
-
-// generations returns the generations that have pieces, in ascending order. It reads one key of
-// each: damage within an image must not prevent the use of the others.
-func generations(tx kv.Tx) (all []uint32) {
-	for from := uint32(0); ; {
-		found := false
-		_ = tx.Keys(BucketImages, PieceKey(from, 0), func(key []byte) error {
-			all, found = append(all, binary.BigEndian.Uint32(key)), true
-			return errEnough
-		})
-		if !found {
-			return all
-		}
-		from = all[len(all)-1] + 1
-	}
-}
-
 // write stores i under the key "images", in little-endian order.
 func (i Images) write(tx kv.Tx) error {
 	return put(tx, BucketMeta, []byte(KeyImages), appendFixed(nil, i))
@@ -377,24 +323,6 @@ func (i *Images) check() error {
 	if i.Newest.Index > 0 && i.Kept > i.Newest.Index/protocol.ChunkEntries || i.Before.Index > i.Newest.Index {
 		return fmt.Errorf("images of the first %d and %d entries, but the chunks below %d are dropped",
 			i.Before.Index, i.Newest.Index, i.Kept)
-	}
-	return nil
-}
-
-// openImages initializes the images and the last used generation.
-func (s *Store) openImages(tx kv.Tx, st *state) error {
-	named, err := s.readImages(tx)
-	if err != nil {
-		return err
-	}
-	if named.Kept > st.ChunkCount {
-		return s.damaged("chunks below %d are dropped, but the list has %d only", named.Kept, st.ChunkCount)
-	}
-	s.images.Store(&named)
-	s.writing, s.holds = make(map[uint32]bool), make(map[*Hold]bool)
-	s.generation = max(named.Newest.Generation, named.Before.Generation)
-	for _, g := range generations(tx) {
-		s.generation = max(s.generation, g)
 	}
 	return nil
 }

@@ -144,7 +144,7 @@ func (w *world) checkImages(acked uint64) error {
 // leftovers counts the keys that are no longer needed.
 func (w *world) leftovers() (n int) {
 	_ = w.store.db.View(func(tx kv.Tx) error {
-		n = len(w.store.chunksBelow(tx, w.store.Images().Kept, dropKeys)) + len(w.store.unneededPieces(tx))
+		n = len(w.store.images.chunksBelow(tx, w.store.Images().Kept, dropKeys, w.store.diskLow.Load())) + len(w.store.images.unneededPieces(tx))
 		return nil
 	})
 	return n

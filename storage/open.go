@@ -272,7 +272,7 @@ func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
 		return err
 	}
 	s.setLast(st)
-	if err := s.openImages(tx, &st); err != nil {
+	if err := s.images.open(tx, &s.storeFiles, &st); err != nil {
 		return err
 	}
 	if err := s.front.open(tx, &s.storeFiles); err != nil {

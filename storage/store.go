@@ -52,14 +52,9 @@ type Store struct {
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
 	logFrontMu disklock.RWMutex
-	floor      uint64 // the highest Checkpoint.Floor since the start
 	front      logFront
 
-	images     atomic.Pointer[Images] // replaced with databaseMu locked
-	generation uint32                 // of the last image begun
-	installs   uint64                 // peers' images installed since Open; guarded by databaseMu
-	writing    map[uint32]bool        // generations being written
-	holds      map[*Hold]bool         // active holds
+	images imageSet
 
 	counters counters
 }
