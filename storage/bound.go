@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
+	"sync/atomic"
 
 	"paxos/protocol"
 	"paxos/wal"
@@ -24,41 +25,68 @@ var boundName = filepath.Join(LogName, wal.NoteName)
 // bound only once in this many elections.
 const promiseReach = 100
 
-// promiseBound is the content of that note.
+// promiseBound knows the two bounds for the promises of a store: that note, and the promise in the database.
+//
+// No lock guards round, proven and damage: after Open, they belong to the goroutine that calls Commit.
+// databaseRound is written with Store.databaseMu held. Commit reads it without, so that it need not wait for a checkpoint.
 type promiseBound struct {
-	round  uint64
-	proven bool  // the note is intact
-	damage error // why it is not, if it exists
+	round  uint64 // in the note
+	proven bool   // the note is intact
+	damage error  // why Open has found it not to be, if it exists
+
+	databaseRound atomic.Uint64 // the round of Store.last.Promised
 }
 
-// readBound reads the note.
-func (s *Store) readBound() promiseBound {
-	content, err := s.loadNote(boundName)
+// open takes the result of Store.loadNote for the note.
+func (p *promiseBound) open(content []byte, damage error) {
 	if len(content) != 8 {
-		return promiseBound{damage: err}
+		p.damage = damage
+		return
 	}
-	return promiseBound{round: binary.LittleEndian.Uint64(content), proven: true}
+	p.round = binary.LittleEndian.Uint64(content)
+	p.proven = true
 }
 
-// keepBound keeps the invariant before ballot b is promised. Unless the bound
+// keep keeps the invariant before ballot b is promised. Unless the bound
 // is proven, b must be at least as high as all ballots that the store has promised.
-func (s *Store) keepBound(b protocol.Ballot) error {
-	withinBound := s.bound.proven && b.Round <= s.bound.round
-	if !s.identity.Role.Votes() || withinBound {
+func (p *promiseBound) keep(files *storeFiles, b protocol.Ballot) error {
+	withinBound := p.proven && b.Round <= p.round
+	if !files.identity.Role.Votes() || withinBound {
 		return nil
 	}
 	round := max(b.Round, b.Round+promiseReach) // the sum may overflow
-	if err := s.writeNote(boundName, binary.LittleEndian.AppendUint64(nil, round)); err != nil {
+	if err := files.writeNote(boundName, binary.LittleEndian.AppendUint64(nil, round)); err != nil {
 		return err
 	}
-	s.bound = promiseBound{round: round, proven: true}
+	p.round = round
+	p.proven = true
 	return nil
+}
+
+// refuseSalvage returns the error for a voter whose log has the given damage, and whose bound is not proven.
+func (p *promiseBound) refuseSalvage(damage error) error {
+	if p.damage != nil {
+		damage = fmt.Errorf("%w: %w", damage, p.damage)
+	}
+	return fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/reference/recovery.md)",
+		damage, boundName)
+}
+
+// salvageBallot returns the ballot that voter id promises after a salvage: one above the
+// highest that is left in its log, and above all that it may have lost. The bound must be proven.
+func (p *promiseBound) salvageBallot(left protocol.Ballot, id protocol.NodeID) protocol.Ballot {
+	return protocol.Ballot{Round: max(left.Round, p.round) + 1, Proposer: id, Incarnation: salvageIncarnation}
+}
+
+// databaseCovers reports whether the promise in the database is within promiseReach rounds of ballot b, or above it.
+func (p *promiseBound) databaseCovers(b protocol.Ballot) bool {
+	return b.Round <= p.databaseRound.Load()+promiseReach
 }
 
 // coverPromise keeps the promise in the database within promiseReach rounds of ballot b, which is about
 // to be written to the log. After a downgrade, release 1e35144e takes that for its bound.
 func (s *Store) coverPromise(b protocol.Ballot) error {
-	if b.Round <= s.promisedRound.Load()+promiseReach {
+	if s.bound.databaseCovers(b) {
 		return nil
 	}
 	s.databaseMu.Lock()

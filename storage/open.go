@@ -184,7 +184,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err := syncDatabase(s.db); err != nil {
 		return Restored{}, err
 	}
-	s.bound = s.readBound() // opening the log syncs its folder, which makes a visible note durable
+	s.bound.open(s.loadNote(boundName)) // opening the log syncs its folder, which makes a visible note durable
 	if err := s.firstErr.get(); err != nil {
 		return Restored{}, err
 	}
@@ -210,7 +210,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	restored := r.done(report)
 	s.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
 	// The log is whole, so the highest promise is known, and a missing bound can be written again (rule 14).
-	if err := s.keepBound(restored.Promised); err != nil {
+	if err := s.bound.keep(&s.storeFiles, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	return restored, s.indexVotes(r, restored.Votes)

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 
 	"paxos/internal/folder/diskread"
 	"paxos/protocol"
@@ -37,18 +36,14 @@ func (s *Store) writeState(doing string, next state) error {
 func (s *Store) setLast(st state) {
 	s.last = st
 	s.raiseLearned(st.Applied)
-	s.promisedRound.Store(st.Promised.Round)
+	s.bound.databaseRound.Store(st.Promised.Round)
 }
 
 // salvage opens a store whose log was refused because of damage. Until its last
 // step, the checkpoint still points before the damage, and a crash leads here again.
 func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Restored, err error) {
 	if s.identity.Role.Votes() && !s.bound.proven {
-		if s.bound.damage != nil {
-			damage = fmt.Errorf("%w: %w", damage, s.bound.damage)
-		}
-		return Restored{}, fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/reference/recovery.md)",
-			damage, boundName)
+		return Restored{}, s.bound.refuseSalvage(damage)
 	}
 	r.salvaged = true // the promise of an earlier salvage may be among the lost records
 	if s.log, err = wal.Salvage(log, s.last.Covers, r.record); errors.Is(err, wal.ErrCorrupt) {
@@ -59,7 +54,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 	next := s.last
 	s.salvagedAt = s.log.End()
 	if s.identity.Role.Votes() {
-		r.Promised = protocol.Ballot{Round: max(r.Promised.Round, s.bound.round) + 1, Proposer: s.identity.ID, Incarnation: salvageIncarnation}
+		r.Promised = s.bound.salvageBallot(r.Promised, s.identity.ID)
 		r.Recovering = true
 		next.recovering = next.recovering || !diskread.IsBadBlock(damage)
 		s.unread = diskread.IsBadBlock(damage) || s.log.Unread()
@@ -67,7 +62,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 	restored := r.done(wal.Report{End: s.salvagedAt})
 	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
-	if err := s.keepBound(restored.Promised); err != nil {
+	if err := s.bound.keep(&s.storeFiles, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	clear(r.valuePositions) // replay will begin after them, so all votes are written again

@@ -46,8 +46,7 @@ type Store struct {
 	learned atomic.Uint64 // the last instance whose decision is durable
 	diskLow atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 
-	bound         promiseBound  // belongs to the goroutine that calls Commit
-	promisedRound atomic.Uint64 // the round of last.Promised, which Commit reads without databaseMu
+	bound promiseBound
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped.
@@ -70,7 +69,7 @@ func (s *Store) Commit(b *Batch) error {
 		return err
 	}
 	// The bound becomes durable before the promise, so it also holds if damage takes the promise's record (rule 14).
-	if err := s.keepBound(b.highest.promise); err != nil {
+	if err := s.bound.keep(&s.storeFiles, b.highest.promise); err != nil {
 		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
 	}
 	if err := s.coverPromise(b.highest.promise); err != nil { // for a downgrade
