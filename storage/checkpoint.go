@@ -76,56 +76,30 @@ func (s *Store) Checkpoint(c Checkpoint) error {
 	if err := s.checkpoint(c); err != nil || c.Image == nil {
 		return err
 	}
+	// What the image replaces is deleted last, in short transactions between which others get the lock.
 	return s.dropUnneeded()
 }
 
+// checkpoint takes the steps of Checkpoint that no other transaction may come between.
 func (s *Store) checkpoint(c Checkpoint) error {
 	s.databaseMu.Lock()
 	defer s.databaseMu.Unlock()
 	if err := s.firstErr.get(); err != nil {
 		return err
 	}
-	if end := s.log.End(); end.Less(c.Covers) {
-		panic(fmt.Sprintf("storage: rule 7: a checkpoint covers the log up to %v, but it is durable up to %v only", c.Covers, end))
-	}
-	next := s.nextState(&c)
-	head := s.findHead(&c)
-	size := uint64(len(c.Head)) + chunkBytes(c.Chunks)
-	if head == nil {
-		size += uint64(protocol.ExtractBytes(c.HeadEntries))
-	}
-	named, trims := s.images.prepare(&c)
-	last, err := s.writeFullTransactions(c.Chunks)
+	p := s.planCheckpoint(c)
+	// A crash among these transactions leaves extra chunks, which the previous checkpoint ignores.
+	rest, err := s.writeFullTransactions(c.Chunks)
 	if err != nil {
 		return err
 	}
-	// A crash before this transaction is durable leaves the previous checkpoint, whose log is still whole.
-	err = s.update(fmt.Sprintf("write the checkpoint at instance %s", c.Applied), func(tx kv.Tx) error {
-		if err := s.writeChunks(tx, last); err != nil {
-			return err
-		}
-		if s.metaDamaged.Swap(false) {
-			if err := s.rewriteMeta(tx, named); err != nil {
-				return err
-			}
-		}
-		if trims { // in the same transaction, so that a policy costs no further sync
-			if err := s.deleteChunks(tx, s.images.chunksBelow(tx, named.Kept, trimKeys, s.diskLow.Load())); err != nil {
-				return err
-			}
-		}
-		return c.write(tx, &next, head, named)
-	})
-	if err != nil {
+	// The commit point. A crash before it leaves the previous checkpoint, whose log is still whole.
+	doing := fmt.Sprintf("write the checkpoint at instance %s", c.Applied)
+	if err := s.update(doing, func(tx kv.Tx) error { return s.writeCheckpoint(tx, p, rest) }); err != nil {
 		return err
 	}
-	// The checkpoint is durable. Only from here on may the log that it replaces be given up (rule 7).
-	s.setLast(next)
-	s.front.setHead(head)
-	s.decided.add(c.Decided, &s.votes)
-	s.votes.forget(c.Applied, c.HeadEntries, s.decided.late, s.front.firstAllowed(s.log))
-	s.images.checkpointed(&c, named)
-	s.counters.add(Stats{Checkpoints: 1, SavedBytes: size})
+	// Only from here on may the store give up what the checkpoint replaces (rule 7): first in memory, then on disk.
+	s.checkpointed(p)
 	if replacesUnread := s.unread && c.Recovered; replacesUnread {
 		s.unread = false
 		if err := s.releaseJournal(); err != nil {
@@ -133,6 +107,60 @@ func (s *Store) checkpoint(c Checkpoint) error {
 		}
 	}
 	return s.dropFront("checkpoint")
+}
+
+// plannedCheckpoint is a Checkpoint with what the store adds to it. It is valid while databaseMu stays locked.
+type plannedCheckpoint struct {
+	Checkpoint
+	next      state
+	headInLog *InLog // nil: the head is copied
+	named     Images
+	trims     bool // Floor has raised named.Kept
+}
+
+// planCheckpoint determines what checkpoint c writes. It does not use the disk.
+func (s *Store) planCheckpoint(c Checkpoint) *plannedCheckpoint {
+	if end := s.log.End(); end.Less(c.Covers) {
+		panic(fmt.Sprintf("storage: rule 7: a checkpoint covers the log up to %v, but it is durable up to %v only", c.Covers, end))
+	}
+	p := &plannedCheckpoint{Checkpoint: c}
+	p.next = s.nextState(&p.Checkpoint)
+	p.headInLog = s.findHead(&p.Checkpoint)
+	p.named, p.trims = s.images.prepare(&p.Checkpoint)
+	return p
+}
+
+// writeCheckpoint fills the transaction of a checkpoint. chunks are those that no earlier transaction has taken.
+func (s *Store) writeCheckpoint(tx kv.Tx, p *plannedCheckpoint, chunks []Chunk) error {
+	if err := s.writeChunks(tx, chunks); err != nil {
+		return err
+	}
+	if s.metaDamaged.Swap(false) {
+		if err := s.rewriteMeta(tx, p.named); err != nil {
+			return err
+		}
+	}
+	if p.trims { // in the same transaction, so that a policy costs no further sync
+		trimmed := s.images.chunksBelow(tx, p.named.Kept, trimKeys, s.diskLow.Load())
+		if err := s.deleteChunks(tx, trimmed); err != nil {
+			return err
+		}
+	}
+	return p.write(tx, &p.next, p.headInLog, p.named)
+}
+
+// checkpointed updates the store's memory for a checkpoint that is durable.
+func (s *Store) checkpointed(p *plannedCheckpoint) {
+	s.setLast(p.next)
+	s.front.setHead(p.headInLog)
+	s.decided.add(p.Decided, &s.votes) // first: it looks up the votes that the next step forgets
+	s.votes.forget(p.Applied, p.HeadEntries, s.decided.late, s.front.firstAllowed(s.log))
+	s.images.checkpointed(&p.Checkpoint, p.named)
+	saved := uint64(len(p.Head)) + chunkBytes(p.Chunks)
+	if p.headInLog == nil {
+		saved += uint64(protocol.ExtractBytes(p.HeadEntries))
+	}
+	s.counters.add(Stats{Checkpoints: 1, SavedBytes: saved})
 }
 
 // nextState returns the state that checkpoint c makes durable. The caller holds databaseMu.

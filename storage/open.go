@@ -113,51 +113,31 @@ func Open(o Options) (*Store, Restored, error) {
 	restored, err := s.open(o)
 	if err != nil {
 		s.release()
-		if errors.Is(err, syscall.EIO) {
-			err = fmt.Errorf("%w; check the disk, and start again (docs/reference/recovery.md, A disk that cannot be read)", err)
-		} else if errors.Is(classify(err), ErrCorrupt) && !strings.Contains(err.Error(), "paxos ") { // it names no command yet
-			err = fmt.Errorf("%w; %s", err, datadir.Remedy)
-		}
-		return nil, Restored{}, fmt.Errorf("open store %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
+		return nil, Restored{}, openError(err, o.Dir)
 	}
-	s.firstErr.onFirst = o.OnEnd
+	s.firstErr.onFirst = o.OnEnd // last, because OnEnd is not for the errors that Open returns
 	s.rememberFiles()
 	return s, restored, nil
 }
 
-// open checks the folder and its identity, then the database, then the log.
+// openError adds the folder and the remedy to an error of Open.
+func openError(err error, dir string) error {
+	if errors.Is(err, syscall.EIO) {
+		err = fmt.Errorf("%w; check the disk, and start again (docs/reference/recovery.md, A disk that cannot be read)", err)
+	} else if errors.Is(classify(err), ErrCorrupt) && !strings.Contains(err.Error(), "paxos ") { // it names no command yet
+		err = fmt.Errorf("%w; %s", err, datadir.Remedy)
+	}
+	return fmt.Errorf("open store %s: %w", dir, Denied(wrapDiskFull(classify(err), dir), dir))
+}
+
+// open checks the folder and its identity, completes the log from its journal, and restores the state.
 func (s *Store) open(o Options) (Restored, error) {
-	if err := refuseInterrupted(o); err != nil {
-		return Restored{}, err // before anything is changed
-	}
-	// Look for the store before locking, which would create a mistyped folder and a lock file in it.
-	if _, err := readIdentityFile(o); errors.Is(err, ErrNotFormatted) && !o.Init {
-		return Restored{}, err // nothing was changed
-	}
-	if err := o.FS.MkdirAll(o.Dir); err != nil {
+	if err := s.lockFolder(o); err != nil {
 		return Restored{}, err
 	}
-	var err error
-	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, LockName)); err != nil {
+	// Before the journal and the log, whose replays write: a store that must not take part stays as it is (rule 10).
+	if err := s.identify(o); err != nil {
 		return Restored{}, err
-	}
-	if err := refuseInterrupted(o); err != nil { // a repair may have ended before the lock was taken
-		return Restored{}, err
-	}
-	// Read again under the lock: another process may have created or replaced the store meanwhile.
-	s.identity, err = readIdentityFile(o)
-	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
-	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {
-		s.identity, err = format(o, nil)
-	}
-	if err != nil {
-		return Restored{}, err
-	}
-	if err := s.identity.check(o.Want, o.Dir); err != nil {
-		return Restored{}, err
-	}
-	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() {
-		return Restored{}, verdict.Err
 	}
 	// The log may still lack records that a shared journal could not read when it was opened.
 	unread := s.journal.Replay(s.logDir())
@@ -174,6 +154,45 @@ func (s *Store) open(o Options) (Restored, error) {
 	return restored, err
 }
 
+// lockFolder locks the folder. It refuses one whose repair is unfinished, and one that has no store and must not get one.
+func (s *Store) lockFolder(o Options) error {
+	if err := refuseInterrupted(o); err != nil {
+		return err // before anything is changed
+	}
+	// Look for the store before locking, which would create a mistyped folder and a lock file in it.
+	if _, err := readIdentityFile(o); errors.Is(err, ErrNotFormatted) && !o.Init {
+		return err // nothing was changed
+	}
+	if err := o.FS.MkdirAll(o.Dir); err != nil {
+		return err
+	}
+	var err error
+	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, LockName)); err != nil {
+		return err
+	}
+	return refuseInterrupted(o) // a repair may have ended before the lock was taken
+}
+
+// identify reads the identity, or formats the folder, and checks that this store may take part.
+func (s *Store) identify(o Options) (err error) {
+	// Read again under the lock: another process may have created or replaced the store meanwhile.
+	s.identity, err = readIdentityFile(o)
+	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
+	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {
+		s.identity, err = format(o, nil)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.identity.check(o.Want, o.Dir); err != nil {
+		return err
+	}
+	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() {
+		return verdict.Err
+	}
+	return nil
+}
+
 // restore reads the checkpoint and replays the log on top of it.
 func (s *Store) restore(o Options) (Restored, error) {
 	r, err := s.readDatabase(o)
@@ -184,17 +203,12 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err := syncDatabase(s.db); err != nil {
 		return Restored{}, err
 	}
-	s.bound.open(s.loadNote(boundName)) // opening the log syncs its folder, which makes a visible note durable
-	if err := s.firstErr.get(); err != nil {
+	s.bound.open(s.loadNote(boundName))      // opening the log syncs its folder, which makes a visible note durable
+	if err := s.firstErr.get(); err != nil { // the volume did not answer that read
 		return Restored{}, err
 	}
 	var report wal.Report
-	log := logOptions(o, s.identity)
-	log.Sync = o.Sync
-	log.KeepFrom = s.front.firstNeeded(s.last.Covers) // the database may refer to values before the start of the replay
-	log.Durable = s.lastReference                     // a batch that the database refers to was durable, so it cannot be torn
-	log.Journal = o.Journal
-	log.OnGap = r.gap
+	log := s.replayOptions(o, r)
 	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
 	maySalvage := errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head)
 	if maySalvage {
@@ -214,6 +228,17 @@ func (s *Store) restore(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	return restored, s.indexVotes(r, restored.Votes)
+}
+
+// replayOptions returns the options that open the log for the checkpoint in the database.
+func (s *Store) replayOptions(o Options, r *replayedState) wal.Options {
+	log := logOptions(o, s.identity)
+	log.Sync = o.Sync
+	log.KeepFrom = s.front.firstNeeded(s.last.Covers) // the database may refer to values before the start of the replay
+	log.Durable = s.lastReference                     // a batch that the database refers to was durable, so it cannot be torn
+	log.Journal = o.Journal
+	log.OnGap = r.gap
+	return log
 }
 
 // indexVotes records the positions of the restored votes. Votes of a format 1 store are only in

@@ -72,9 +72,11 @@ func (s *Store) Commit(b *Batch) error {
 	if err := s.bound.keep(&s.storeFiles, b.highest.promise); err != nil {
 		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
 	}
-	if err := s.coverPromise(b.highest.promise); err != nil { // for a downgrade
+	// The same for the bound in the database, on which an earlier release relies after a downgrade.
+	if err := s.coverPromise(b.highest.promise); err != nil {
 		return err
 	}
+	// The commit point. A crash during the write leaves the whole batch or none of it.
 	end, err := s.log.Commit(&b.log)
 	switch {
 	case errors.Is(err, ErrTooLarge): // the log is unchanged
