@@ -13,9 +13,9 @@ import (
 // gap can fetch them after they have left memory. Invariant: a vote is returned as a decision
 // only if its value was compared with the decided one.
 type decidedPositions struct {
-	late []protocol.Decision // had no durable vote at the last checkpoint
+	late []protocol.Decision // had no durable vote at the last checkpoint; guarded by Store.databaseMu
 
-	mu   sync.Mutex
+	mu   sync.Mutex        // guards ring
 	ring []decidedPosition // instance i is at index i modulo the length
 	from uint64            // the first segment that still exists; guarded by Store.logFrontMu
 }

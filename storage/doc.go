@@ -43,12 +43,22 @@
 // # Implementation
 //
 // docs/internals/storage.md describes the folder, the way to disk, the formats, and what Open does in each
-// case. Open is in open.go and format.go; restore.go combines checkpoint and log
-// into one state; state.go and database.go encode the database's content; checkpoint.go and
-// store.go hold the other operations of a store, and cores.go and checkpointer.go the helpers above them;
-// inlog.go, references.go and logsize.go are about values that stay in the log;
-// sections.go reads parts of chunks; failure.go implements rule 9; damage.go and head.go replace damaged parts,
-// salvage.go, unread.go and bound.go implement rule 14, and scrub.go saves the progress of the scrubber;
+// case. A Store orders the durable steps: Open in open.go and format.go, Commit in store.go, and Checkpoint in
+// checkpoint.go. It leaves these subjects to types that do not know the Store, and that each state their lock:
+//
+//   - storeFiles (files.go): the paths and the identity, with which database.go checks and decodes values;
+//   - logFront (front.go): the references and pins that keep old segments, and the limit for the log's size;
+//   - imageSet (imageset.go): the images, the holds and the floor, which decide what may be deleted;
+//   - promiseBound (bound.go): the bound for promises that damage may take (rule 14);
+//   - votePositions (votes.go) and decidedPositions (decided.go): where values are in the log;
+//   - counters (counters.go): the statistics;
+//   - firstError (failure.go): the error that has ended the store (rule 9).
+//
+// Of the other files, restore.go combines checkpoint and log into one state, and state.go encodes
+// a checkpoint's state; cores.go and checkpointer.go hold the helpers above a store;
+// inlog.go, references.go and logsize.go are about values that stay in the log; image.go writes images;
+// sections.go reads parts of chunks; damage.go and head.go replace damaged parts,
+// salvage.go and unread.go implement rule 14, and scrub.go saves the progress of the scrubber;
 // learned.go restores the decisions after the checkpoint, and output.go has how far a learner has printed;
 // folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks
 // a store that must not start again.

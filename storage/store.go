@@ -19,43 +19,43 @@ import (
 // ReleaseSpace and ReadAgain, and a third one may use an ImageWriter. Each Save method is for one
 // goroutine at a time. All other methods except Close are safe for concurrent use.
 type Store struct {
+	// These fields do not change once the store is open. Until then, one goroutine uses all fields without their locks.
 	storeFiles
-	lock     io.Closer
-	log      *wal.Log
-	journal  *wal.Journal // shares the log's syncs with other stores; may be nil
-	votes    votePositions
-	decided  decidedPositions
-	db       kv.DB
-	opened   []openedFile // see CheckFolder
-	firstErr firstError
-	readOnly bool // opened by Saved: damage does not end the store, so the rest can be read
+	lock             io.Closer
+	log              *wal.Log
+	journal          *wal.Journal  // shares the log's syncs with other stores; may be nil
+	db               kv.DB         // the exception: a Saved replaces it after damage, without a lock
+	opened           []openedFile  // see CheckFolder
+	readOnly         bool          // opened by Saved: damage does not end the store, so the rest can be read
+	salvagedAt       Position      // where the log continues after the damage that Open has skipped; zero: there was none
+	onDamage         func(*Damage) // is called when a read meets a damaged part; nil: damage ends the store
+	transactionBytes int           // limit for the image pieces in one transaction; chunks get checkpointFactor times as much
+	shortHead        int           // size below which the head's entries are copied: minHeadInLog, except in tests
 
-	salvagedAt Position // where the log continues after the damage that Open has skipped; zero: there was none
-
-	onDamage    func(*Damage) // is called when a read meets a damaged part; nil: damage ends the store
-	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
-
-	databaseMu       disklock.Mutex // held while writing to the database
-	last             state          // state of the last durable checkpoint
-	unread           bool           // the log after last.Covers has blocks that Open could not read; see unread.go
-	transactionBytes int            // limit for the image pieces in one transaction; chunks get checkpointFactor times as much
-	shortHead        int            // size below which the head's entries are copied: minHeadInLog, except in tests
-
-	indexing atomic.Bool // see SetIndexing
-
-	learned atomic.Uint64 // the last instance whose decision is durable
-	diskLow atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
-
-	bound promiseBound
+	// databaseMu is held while writing to the database. It guards what must agree with the
+	// database's content: last, unread, and front and images as far as their types say.
+	databaseMu disklock.Mutex
+	last       state // state of the last durable checkpoint
+	unread     bool  // the log after last.Covers has blocks that Open could not read; see unread.go
+	front      logFront
+	images     imageSet
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
-	// write-locked while the front of the log is dropped.
+	// write-locked while the front of the log is dropped. A caller that needs both locks takes databaseMu first.
 	logFrontMu disklock.RWMutex
-	front      logFront
 
-	images imageSet
-
+	// Each of these types says what guards its fields.
+	votes    votePositions
+	decided  decidedPositions
+	bound    promiseBound
 	counters counters
+	firstErr firstError
+
+	// These fields need no lock.
+	learned     atomic.Uint64 // the last instance whose decision is durable
+	metaDamaged atomic.Bool   // the next checkpoint writes all keys of the bucket meta
+	indexing    atomic.Bool   // see SetIndexing
+	diskLow     atomic.Bool   // FreeSpares was called since ReleaseSpace last finished
 }
 
 // Identity returns the identity of the store.

@@ -11,7 +11,7 @@ import (
 // votePositions records the positions of this process's durable votes in the log, as far as a
 // checkpoint may refer to them or must be able to find them again.
 type votePositions struct {
-	mu  sync.Mutex
+	mu  sync.Mutex // guards all fields
 	at  map[protocol.Instance]votePosition
 	end Position // of the log; at holds all earlier votes, except forgotten ones
 
