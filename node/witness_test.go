@@ -12,7 +12,6 @@ import (
 )
 
 func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
-	const onlyCopyAfter = witness.OnlyCopyAfter
 	w := newManualCluster(t, 1, 2)
 	w.quiet = true
 	servers := w.servers(2)
@@ -22,9 +21,9 @@ func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
 	if added.Err() != nil {
 		t.Fatal(added.Err())
 	}
-	witness := w.host(protocol.RoleServer, 3)
-	witness.tune = func(o *Options, _ *Env) { o.Witness = true }
-	witness.start()
+	third := w.host(protocol.RoleServer, 3)
+	third.tune = func(o *Options, _ *Env) { o.Witness = true }
+	third.start()
 	w.until("the witness votes", func() bool {
 		m := servers[0].process.Members()
 		return len(m.Voters) == 3 && !m.Changing()
@@ -35,12 +34,12 @@ func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
 		return leader != nil
 	})
 	onlyCopy := func() bool { return leader.process.loop.machine.Copies.OnlyCopy(leader.process.loop.now()) }
-	w.pass(2 * onlyCopyAfter)
+	w.pass(2 * witness.OnlyCopyAfter)
 	if onlyCopy() {
 		t.Error("reported while the other server is up to date")
 	}
 	other.crash()
-	w.pass(onlyCopyAfter / 2)
+	w.pass(witness.OnlyCopyAfter / 2)
 	if onlyCopy() {
 		t.Error("reported during a short restart")
 	}

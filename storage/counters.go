@@ -51,8 +51,8 @@ func (c *counters) read() Stats {
 // evictBytes is how much is written to the database between two evictions.
 const evictBytes = 32 << 20
 
-// takeEviction reports whether the database must be evicted. Each
-// evictBytes give one chance, which passes if sections were read meanwhile.
+// takeEviction reports whether the database must be evicted. An eviction
+// is due after each evictBytes, and is skipped if sections were read meanwhile.
 func (c *counters) takeEviction() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -23,7 +23,7 @@ type Config struct {
 type CatchUp struct {
 	cfg Config
 
-	paused   bool          // the process requests neither decisions nor checkpoints
+	paused   bool          // see Paused
 	transfer uint64        // number of the latest attempt
 	attempt  attempt       // zero between two attempts
 	retryAt  protocol.Time // earliest start of the next one
@@ -48,7 +48,7 @@ func (c *CatchUp) Active() bool { return c.attempt.active }
 // Transfer returns the number of the latest transfer.
 func (c *CatchUp) Transfer() uint64 { return c.transfer }
 
-// Paused reports whether the process requests nothing from its peers.
+// Paused reports whether the process requests neither decisions nor checkpoints.
 func (c *CatchUp) Paused() bool { return c.paused }
 
 // SetPaused pauses or resumes the requests for decisions and for checkpoints.

@@ -6,5 +6,5 @@
 //  3. [CatchUp.TakeHead] returns the head, which the machine turns into a checkpoint;
 //  4. when that is durable, the machine replaces its list, and calls [CatchUp.End].
 //
-// The head comes last, so that no checkpoint needs a chunk that has not arrived. The process votes and applies meanwhile.
+// The head is written last, so that no checkpoint needs a chunk that has not arrived. The process votes and applies meanwhile.
 package install

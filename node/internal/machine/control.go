@@ -37,7 +37,7 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 	case control.ProbeAnswer, control.ConditionAnswer:
 		return true
 	case control.SickLeader:
-		m.Policy.HearSick(now, from.ID, msg)
+		m.Policy.HearSick(now, from, msg)
 		return true
 	case control.VoteToLeader:
 		if m.Acceptor != nil {

@@ -27,7 +27,7 @@ func New(p Parts) *Machine {
 	p.Version = cmp.Or(p.Version, version.Latest)
 	m := &Machine{Parts: p}
 
-	// These parts read no binding and no voter before the first turn, and configure needs some of them.
+	// These constructors read no binding and no voter, and configure needs CatchUp and Links.
 	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
 	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
 	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})

@@ -74,7 +74,7 @@ type Machine struct {
 	CatchUp     *install.CatchUp
 	Space       *space.Limiter
 	Witness     *witness.Witness // nil: this process is not a witness
-	Copies      *witness.Copies  // not used in a witness
+	Copies      *witness.Copies  // never nil; in a witness it reports nothing
 	Policy      *policy.Policy
 
 	// This turn:

@@ -55,7 +55,9 @@ func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 		}
 		m.Step(now, acceptorPeer(2), &protocol.HeartbeatAck{Ballot: leader, Applied: 1, Trim: 1}) // voter 3 is silent
 		m.Checkpoints.Request()
-		m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000})
+		if due := m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000}); due != recovering {
+			t.Errorf("recovering: %v; the checkpoint is due: %v", recovering, due)
+		}
 		// A recovery forces a checkpoint in any case, so only its instance shows whether the witness has waited.
 		if advanced := m.Freeze(storage.Position{}).Checkpoint.Applied == 1; advanced != recovering {
 			t.Errorf("recovering: %v; the checkpoint has instance 1: %v", recovering, advanced)

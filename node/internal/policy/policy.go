@@ -103,9 +103,9 @@ func (p *Policy) Hear(now protocol.Time, from protocol.Sender, msg protocol.Mess
 }
 
 // HearSick handles the report of an unplanned hand-over.
-func (p *Policy) HearSick(now protocol.Time, from protocol.NodeID, sick control.SickLeader) {
+func (p *Policy) HearSick(now protocol.Time, from protocol.Peer, sick control.SickLeader) {
 	p.process.Meter.LeaderFailed(sick.Ballot)
-	if from == sick.Ballot.Proposer { // otherwise a follower has asked for the leadership
+	if from.ID == sick.Ballot.Proposer { // otherwise a follower has asked for the leadership
 		p.member.Resigned(now, sick.Silent)
 	}
 }

@@ -112,7 +112,7 @@ func TestTheSuccessorOfASickLeaderIsNoOperatorsChoice(t *testing.T) {
 	p.member.HandOver = true
 	p.member.Named(own)
 	for _, from := range []protocol.NodeID{3, 2} {
-		p.HearSick(1, from, control.SickLeader{Ballot: protocol.Ballot{Round: 1, Proposer: 2}})
+		p.HearSick(1, server(from).Peer, control.SickLeader{Ballot: protocol.Ballot{Round: 1, Proposer: 2}})
 		if got := p.member.Yields(own, time.Second); got != (from == 2) {
 			t.Errorf("after the report of server %d, it yields: %t", from, got)
 		}

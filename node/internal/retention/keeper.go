@@ -47,10 +47,11 @@ func (k *Keeper) Sweeps() bool {
 	return k.Trims() && c.Acceptor != nil && c.KeepsEntries() && (c.Proposer == nil || c.Proposer.Leading())
 }
 
-// Floor returns the chunk below which the next checkpoint drops all chunks.
+// Floor returns the floor for the next checkpoint: the store may drop the chunks below it.
 func (k *Keeper) Floor() uint64 { return max(k.cores.List.Front().Floor, k.fetchedFloor) }
 
-// LacksChunks reports whether the store drops chunks that the applied list still has. Its checkpoints are then of no use to a peer.
+// LacksChunks reports whether the store drops chunks that the applied list still has.
+// Its checkpoints are then of no use to a peer that keeps the entries.
 func (k *Keeper) LacksChunks() bool { return k.fetchedFloor > k.cores.List.Front().Floor }
 
 // DropBelow requires a checkpoint that drops the chunks below the floor of a peer's list, and reports whether that is higher.
