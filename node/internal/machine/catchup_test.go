@@ -2,6 +2,7 @@ package machine
 
 import (
 	"hash/crc32"
+	"strings"
 	"testing"
 
 	"paxos/acceptor"
@@ -172,5 +173,38 @@ func TestAPeerWithoutAnythingNewerIsNotAskedInATightLoop(t *testing.T) {
 	}
 	if fetches == 0 || fetches > 40 {
 		t.Errorf("outdated head requested %d times in a second, want 1 to 40", fetches)
+	}
+}
+
+// Installing its list would undo the trim here.
+func TestTheCheckpointOfAPeerThatHasSkippedATrimIsRejected(t *testing.T) {
+	m := newTestMachine(t)
+	decided := decidedList(1, 2, 10)
+	decided.Decisions = append(decided.Decisions, protocol.Decision{Instance: 3, Value: protocol.Value{}.AppendRetain(&protocol.Retain{Before: 5})})
+	m.Step(1, acceptorPeer(2), decided)
+	m.Step(1, acceptorPeer(2), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: 20})
+	d := newDonor(20, 10)
+	for now := protocol.Time(1e6); now < 1e9; now += 1e6 {
+		for _, s := range turn(m, now) {
+			d.answer(m, now, s)
+		}
+		if m.TakeInstall(now, storage.Position{}) != nil {
+			t.Fatal("the checkpoint is installed")
+		}
+	}
+	if err := m.CatchUp.TakeRejected(); err == nil || !strings.Contains(err.Error(), "skipped a trim") {
+		t.Errorf("the reason is %v", err)
+	}
+}
+
+// The worker reports unusable data late, perhaps after the next transfer has begun.
+func TestARejectionEndsOnlyItsOwnTransfer(t *testing.T) {
+	m := newTestMachine(t)
+	_, now := fetchAll(t, m, newDonor(20, 10))
+	if m.CatchUp.RejectTransfer(now, m.CatchUp.Transfer()-1); !m.CatchUp.Active() {
+		t.Error("the rejection of an earlier transfer has ended this one")
+	}
+	if m.CatchUp.RejectTransfer(now, m.CatchUp.Transfer()); m.CatchUp.Active() {
+		t.Error("a rejected transfer continues")
 	}
 }

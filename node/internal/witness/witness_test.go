@@ -37,3 +37,13 @@ func TestAWitnessKeepsItsVotesUntilTheOthersHaveCheckpoints(t *testing.T) {
 		t.Error("a voter that answers, but writes no checkpoint, blocks the witness")
 	}
 }
+
+// A checkpoint of the older head would lead back to votes that the fetched one has replaced.
+func TestAFetchedHeadReplacesAnOlderOneThatWaits(t *testing.T) {
+	for waiting, kept := range map[protocol.Instance]bool{99: false, 100: false, 101: true} {
+		w := Witness{next: &Head{Applied: waiting}}
+		if w.Installed(Head{Applied: 100}); (w.next != nil) != kept || w.Head().Applied != 100 {
+			t.Errorf("with a head of instance %d waiting: the next is %v, and the last is that of %d", waiting, w.next, w.Head().Applied)
+		}
+	}
+}
