@@ -4,9 +4,11 @@ import (
 	"hash/crc32"
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/acceptor"
 	"paxos/internal/core/fetch"
+	"paxos/internal/core/version"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
@@ -176,24 +178,72 @@ func TestAPeerWithoutAnythingNewerIsNotAskedInATightLoop(t *testing.T) {
 	}
 }
 
-// Installing its list would undo the trim here.
-func TestTheCheckpointOfAPeerThatHasSkippedATrimIsRejected(t *testing.T) {
-	m := newTestMachine(t)
-	decided := decidedList(1, 2, 10)
-	decided.Decisions = append(decided.Decisions, protocol.Decision{Instance: 3, Value: protocol.Value{}.AppendRetain(&protocol.Retain{Before: 5})})
-	m.Step(1, acceptorPeer(2), decided)
-	m.Step(1, acceptorPeer(2), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: 20})
-	d := newDonor(20, 10)
+// fetchFor lets m fetch from d for a second, but takes no head.
+func fetchFor(m *Machine, d checkpointPeer) {
+	m.Step(1, acceptorPeer(2), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: d.through})
 	for now := protocol.Time(1e6); now < 1e9; now += 1e6 {
 		for _, s := range turn(m, now) {
 			d.answer(m, now, s)
 		}
-		if m.TakeInstall(now, storage.Position{}) != nil {
-			t.Fatal("the checkpoint is installed")
+		m.CatchUp.TakeChunks()
+	}
+}
+
+func TestAListIsNotReplacedByOneThatItCannotContinue(t *testing.T) {
+	trim := protocol.Value{}.AppendRetain(&protocol.Retain{Before: 5})
+	trimmed := list.New(list.Options{})
+	for i, value := range []protocol.Value{commands(1, 10), commands(2, 10), trim} {
+		trimmed.Apply(protocol.Instance(i+1), value, &protocol.Effects{})
+	}
+	for reason, c := range map[string]struct {
+		own     *list.State
+		version version.Number
+		donor   checkpointPeer
+	}{
+		"the peer has skipped a trim": {trimmed, version.Latest, newDonor(20, 10)},
+		"upgrade this program":        {list.New(list.Options{}), version.V1, checkpointPeer{through: 3, head: trimmed.AppendHead(nil)}},
+	} {
+		p := acceptorParts(t, acceptorPeer(1), acceptor.Restored{})
+		p.Version = c.version
+		p.Learner.Advance(c.own.Applied())
+		p.List = c.own
+		m := New(p)
+		fetchFor(m, c.donor)
+		if m.TakeInstall(1e9, storage.Position{}) != nil {
+			t.Errorf("%s: the checkpoint is installed", reason)
+		}
+		if err := m.CatchUp.TakeRejected(); err == nil || !strings.Contains(err.Error(), reason) {
+			t.Errorf("%s: the error is %v", reason, err)
 		}
 	}
-	if err := m.CatchUp.TakeRejected(); err == nil || !strings.Contains(err.Error(), "skipped a trim") {
-		t.Errorf("the reason is %v", err)
+}
+
+// Its checkpoint would be older than one that this process may have written meanwhile.
+func TestAHeadThatTheLogHasOvertakenIsNotWritten(t *testing.T) {
+	for through, installs := range map[protocol.Instance]bool{19: true, 20: false} {
+		m := newTestMachine(t)
+		fetchFor(m, newDonor(20, 10))
+		m.Step(1e9, acceptorPeer(3), decidedList(1, through, 10))
+		turn(m, 1e9)
+		if got := m.TakeInstall(1e9, storage.Position{}) != nil; got != installs {
+			t.Errorf("with %d instances applied, that of instance 20 is installed: %t", through, got)
+		}
+	}
+}
+
+func TestATransferFromASilentPeerIsFollowedByAnotherOne(t *testing.T) {
+	m := newTestMachine(t)
+	m.Step(1, acceptorPeer(2), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: 1}, Decided: 20})
+	d := newDonor(20, 10)
+	for now := protocol.Time(1e6); now < protocol.Time(time.Minute) && m.CatchUp.Transfer() < 2; now += 1e7 {
+		for _, s := range turn(m, now) {
+			if s.Msg.Type() != protocol.TypeFetch {
+				d.answer(m, now, s)
+			}
+		}
+	}
+	if n := m.CatchUp.Transfer(); n != 2 {
+		t.Errorf("%d transfers have begun in a minute", n)
 	}
 }
 
