@@ -30,7 +30,7 @@ import (
 // Engine is a running node. Start creates it, and Stop
 // ends it. All methods are safe for concurrent use.
 type Engine struct {
-	options    Options
+	options    Options // complete, and never changed
 	identity   *discovery.Identity
 	log        hclog.Logger
 	transport  peerTransport
@@ -43,8 +43,6 @@ type Engine struct {
 	sender     sender
 	peers      *peerListener // nil if the caller serves PeerHandler
 	backups    chan struct{} // limits backups over HTTP
-
-	hearBeforeJoin func(*http.Request) // has its own copy of the options, which a rebuild may change
 
 	clock *clock // nil unless the machine is a Batcher
 	terms terms
@@ -116,7 +114,6 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 		terms:      terms{claiming: semaphore.NewWeighted(1)},
 		memberList: watched[[]Member]{clone: slices.Clone[[]Member]},
 	}
-	e.hearBeforeJoin = o.discovery().HearBeforeJoin
 	e.life, e.cancel = context.WithCancel(context.Background())
 	e.notes.Store(new(notes.State))
 	if _, ok := o.Machine.(Batcher); ok {
@@ -146,9 +143,40 @@ func (e *Engine) start(ctx context.Context, first config.Servers) error {
 	return nil
 }
 
+// creation is how a start creates the store if the folder has none.
+type creation uint8
+
+const (
+	notCreated creation = iota // the start fails with ErrNoStore
+	byInit                     // for one of the first members
+	byPreload                  // for the only first member, with the machine's state as its image
+	byJoin                     // for a member that was added to a running cluster
+	byRebuild                  // for the member that replaces the node's earlier one
+)
+
+// creation returns the creation that the options ask for.
+func (o *Options) creation() creation {
+	switch {
+	case o.Join: // also with Init
+		return byJoin
+	case o.Init && o.Preloaded:
+		return byPreload
+	case o.Init:
+		return byInit
+	}
+	return notCreated
+}
+
+// attempt describes one attempt to open the store. After a rebuild, it differs from what the options ask for.
+type attempt struct {
+	first     config.Servers // from Options.Peers
+	creation  creation
+	discovery discovery.Options
+}
+
 // openStore finds out which member this node is, and starts it on its store. It can be called again after an error.
-func (e *Engine) openStore(ctx context.Context, first config.Servers) (err error) {
-	if err := e.identify(ctx, first); err != nil {
+func (e *Engine) openStore(ctx context.Context, a attempt) (err error) {
+	if err := e.identify(ctx, a); err != nil {
 		return err
 	}
 	if e.peers == nil && !e.options.Mount {
@@ -156,22 +184,22 @@ func (e *Engine) openStore(ctx context.Context, first config.Servers) (err error
 			return err
 		}
 	}
-	if e.identity.IsNew && e.options.Init && e.options.Preloaded {
+	if e.identity.IsNew && a.creation == byPreload {
 		if err := e.createPreloaded(ctx); err != nil {
 			return err
 		}
 	}
-	return e.open(ctx)
+	return e.open(ctx, a)
 }
 
 // identify finds out which member this node is.
-func (e *Engine) identify(ctx context.Context, first config.Servers) (err error) {
-	if e.identity, err = discovery.Identify(ctx, e.options.discovery(), first); err != nil {
+func (e *Engine) identify(ctx context.Context, a attempt) (err error) {
+	if e.identity, err = discovery.Identify(ctx, a.discovery, a.first); err != nil {
 		return err
 	}
 	e.log = e.options.Log.Named(e.nameOf(e.identity.ID))
 	if e.identity.IsNew && !e.options.JoinLater { // joinLater has checked it
-		return e.options.checkNew()
+		return e.options.checkNew(a.creation)
 	}
 	return nil
 }
@@ -208,19 +236,19 @@ func (e *Engine) awaitMachine(ctx context.Context) error {
 }
 
 // open opens the store, and starts the node.
-func (e *Engine) open(ctx context.Context) (err error) {
+func (e *Engine) open(ctx context.Context, a attempt) (err error) {
 	if e.transport, err = e.connect(); err != nil {
 		return err
 	}
 	if e.options.Machine != nil {
 		e.reader = e.newReader()
 	}
-	if e.node, err = e.startNode(); err != nil {
+	if e.node, err = e.startNode(a.creation); err != nil {
 		return errors.Join(err, e.transport.Close())
 	}
-	e.members = discovery.NewTracker(e.options.discovery(), e.identity, e.node, e.transport, e.log)
+	e.members = discovery.NewTracker(a.discovery, e.identity, e.node, e.transport, e.log)
 	if e.reader != nil {
-		if err := e.reader.Remember(e.machineUse()); err != nil {
+		if err := e.reader.Remember(e.machineUse(a.creation)); err != nil {
 			return errors.Join(err, e.node.Stop())
 		}
 		if err := apply.CheckRefusal(e.options.Dir, resolve(e.options.Machine)); err != nil {
@@ -237,7 +265,7 @@ func (e *Engine) open(ctx context.Context) (err error) {
 			return errors.Join(err, e.node.Stop())
 		}
 	}
-	if err := e.checkPreloaded(); err != nil {
+	if err := e.checkPreloaded(a.creation); err != nil {
 		return errors.Join(err, e.node.Stop())
 	}
 	if e.options.Machine == nil && e.node.Images().Newest.Index > 0 {
@@ -265,15 +293,15 @@ func (e *Engine) newReader() *apply.Reader {
 }
 
 // machineUse returns what later starts must know of this one.
-func (e *Engine) machineUse() *apply.Use {
+func (e *Engine) machineUse(c creation) *apply.Use {
 	o := &e.options
 	origin := apply.Founded
 	switch {
-	case resolve(o.Machine).Applied != nil || o.Preloaded && o.Init:
+	case resolve(o.Machine).Applied != nil || c == byPreload:
 		origin = apply.Positioned
-	case !e.identity.IsNew || o.rebuilt:
+	case !e.identity.IsNew || c == byRebuild:
 		origin = apply.Continued
-	case o.Join:
+	case c == byJoin:
 		origin = apply.Joined
 	}
 	return apply.NewUse(o.Machine, o.Dir, e.identity.Cluster, origin)
@@ -305,7 +333,7 @@ func (e *Engine) self() protocol.Peer {
 	return protocol.Peer{Role: protocol.RoleServer, ID: e.identity.ID}
 }
 
-func (e *Engine) startNode() (*node.Server, error) {
+func (e *Engine) startNode(c creation) (*node.Server, error) {
 	quorum, err := protocol.NewQuorum(discovery.IDs(e.identity.First)...)
 	if err != nil {
 		return nil, fmt.Errorf("%w: the first members: %w", ErrNotMember, err)
@@ -323,7 +351,7 @@ func (e *Engine) startNode() (*node.Server, error) {
 		Witness:   e.options.Witness,
 		Placed:    placed,
 		Compare:   true, HandOver: true, Priority: e.options.Priority, MachineAt: machineAt,
-		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: e.options.Init || e.options.Join,
+		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: c != notCreated,
 		SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 		ScrubInterval: e.options.ScrubInterval,

@@ -12,7 +12,7 @@ var errNotJoined = fmt.Errorf("%w: this node waits to be added", ErrNotMember)
 
 // joinLater listens, and starts the node in the background once it has been added.
 func (e *Engine) joinLater(first config.Servers) (err error) {
-	if err := e.options.checkNew(); err != nil {
+	if err := e.options.checkNew(byJoin); err != nil {
 		return err
 	}
 	if e.peers, err = listenForPeers(&e.options); err != nil {

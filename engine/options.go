@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/meeting"
 	"paxos/internal/core/version"
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
@@ -145,8 +144,6 @@ type Options struct {
 
 	logOwner logger.Owner
 	caller   *discovery.Caller
-	source   meeting.Card // of the peer that has helped, if rebuilt
-	rebuilt  bool         // AutoRebuild has removed the store at this start
 }
 
 const usualSnapshotBytes = 32 << 20
@@ -254,8 +251,7 @@ func (o *Options) discovery() discovery.Options {
 		Cluster: o.Cluster,
 		Join:    o.Join,
 		Witness: o.Witness,
-		Patient: o.JoinLater || o.rebuilt,
-		Source:  o.source,
+		Patient: o.JoinLater,
 		Caller:  o.caller,
 		Log:     o.Log,
 		Dial:    byName(o.dialAt),
@@ -264,12 +260,12 @@ func (o *Options) discovery() discovery.Options {
 
 // checkNew returns an error if a machine has a state although the store is about to be created. The
 // state is that of another store, and may contain commands that this cluster never decided.
-func (o *Options) checkNew() error {
+func (o *Options) checkNew(c creation) error {
 	if o.expectsRebuild() { // a rebuild makes its own check
 		return nil
 	}
 	applied := resolve(o.Machine).Applied
-	if applied == nil || !o.Init && !o.Join || o.Init && o.Preloaded || applied() == 0 {
+	if applied == nil || c == notCreated || c == byPreload || applied() == 0 {
 		return nil
 	}
 	return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: name the folder of its store; "+

@@ -139,7 +139,7 @@ func (e *Engine) PeerHandler() http.Handler {
 				return
 			}
 			if !browser.Sent(r) {
-				e.hearBeforeJoin(r)
+				e.options.discovery().HearBeforeJoin(r)
 			}
 			http.Error(w, "this node has not joined its cluster yet", http.StatusServiceUnavailable)
 			return

@@ -19,18 +19,18 @@ import (
 
 // checkPreloaded returns an error if the store was certainly created without the state that Options.Preloaded
 // announces. This node would apply the list to that state, and all others to an empty one.
-func (e *Engine) checkPreloaded() error {
+func (e *Engine) checkPreloaded(c creation) error {
 	if !e.options.Preloaded || e.identity.IsNew {
 		return nil
 	}
 	// A node that has joined may share the founder's options, and may not have fetched the image yet.
-	founder := e.options.Init || slices.Contains(discovery.IDs(e.node.Status().First), e.identity.ID)
+	founder := c == byPreload || slices.Contains(discovery.IDs(e.node.Status().First), e.identity.ID)
 	if founder && e.node.Images().Kept == 0 { // a preloaded store never has the first chunk
 		return fmt.Errorf("%w: the store in %s was created without Options.Preloaded: use an empty folder, or start with an empty machine and without the option",
 			ErrWrongStore, e.options.Dir)
 	}
 	// This may be a restart with unchanged options, which must work. The image replaces the machine's state.
-	if e.options.Init {
+	if c == byPreload {
 		e.log.Warn("ignored the preloaded state: the store exists already", "dir", e.options.Dir)
 	}
 	return nil

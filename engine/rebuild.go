@@ -72,7 +72,7 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err er
 		began := time.Now()
 		r.relieve(ctx) // a full disk may have ended the last process
 		cause := r.openUnmarked(ctx)
-		if !needsRebuild(cause) || o.rebuilt && diskread.IsBadBlock(cause) { // a further new store would fail, too
+		if !needsRebuild(cause) || r.rebuilt() && diskread.IsBadBlock(cause) { // a further new store would fail, too
 			return cause
 		}
 		if r.mayPass(cause) && pause(ctx, rebuildPause) {
@@ -130,12 +130,13 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// rebuilder repairs or replaces the store of an engine. Until the node runs, it may change the options.
+// rebuilder repairs or replaces the store of an engine.
 type rebuilder struct {
 	engine       *Engine
 	options      *Options
 	first        config.Servers
-	claims       *rebuilds.Claims // shared by the groups of a Host
+	claims       *rebuilds.Claims   // shared by the groups of a Host
+	sources      []discovery.Source // the peer that has helped with each rebuild of this start; final once the node runs
 	remindAt     time.Time
 	patientUntil time.Time // see badBlockPatience
 }
@@ -155,8 +156,26 @@ func (r *rebuilder) verdict() datadir.Verdict {
 	return datadir.Judge(vfs.OS{}, r.options.Dir, r.storeID())
 }
 
+// rebuilt reports whether this start has replaced the node's member, and moved its store aside.
+func (r *rebuilder) rebuilt() bool { return len(r.sources) > 0 }
+
+// attempt returns how the store is opened next: as the options ask, until it has been rebuilt.
+func (r *rebuilder) attempt() attempt {
+	a := attempt{first: r.first, creation: r.options.creation(), discovery: r.options.discovery()}
+	for _, source := range r.sources {
+		// The node joins, even with Init (invariant 1). Its old member is gone, so it waits as long as that takes.
+		a.creation = byRebuild
+		a.discovery.Join = true
+		a.discovery.Patient = true
+		// It joins only the source's cluster, and asks the source, too: the others may be unable to answer a join.
+		a.discovery.Source = meeting.Card{Cluster: source.Cluster, Founding: source.Origin.Founding}
+		a.discovery.Peers = append(slices.Clip(a.discovery.Peers), source.Address)
+	}
+	return a
+}
+
 func (r *rebuilder) rescue() *discovery.Rescue {
-	return discovery.NewRescue(r.options.discovery(), r.first.ClusterID(r.options.Cluster))
+	return discovery.NewRescue(r.attempt().discovery, r.first.ClusterID(r.options.Cluster))
 }
 
 // mayPass reports whether damage is a bad block that should be read again.
@@ -167,7 +186,7 @@ func (r *rebuilder) mayPass(damage error) bool {
 // open opens the store. If the values in its head are damaged, it first gets them from a peer.
 func (r *rebuilder) open(ctx context.Context) error {
 	for {
-		damage := r.engine.openStore(ctx, r.first)
+		damage := r.engine.openStore(ctx, r.attempt())
 		if !errors.Is(damage, ErrDamaged) {
 			return damage
 		}
@@ -190,14 +209,14 @@ func (r *rebuilder) open(ctx context.Context) error {
 			return damage
 		}
 		r.options.Log.Info("repaired the head of the list")
-		return r.engine.openStore(ctx, r.first)
+		return r.engine.openStore(ctx, r.attempt())
 	}
 }
 
 // prepare keeps Init and Join from formatting the folder of a node that has run before.
 func (r *rebuilder) prepare(ctx context.Context) error {
 	o := r.options
-	if _, err := storage.ReadIdentity(o.Dir); !o.Init && !o.Join || !errors.Is(err, ErrNoStore) || o.expectsRebuild() {
+	if _, err := storage.ReadIdentity(o.Dir); o.creation() == notCreated || !errors.Is(err, ErrNoStore) || o.expectsRebuild() {
 		return nil
 	}
 	if started, err := r.rescue().StartedBefore(ctx, r.first); !started {
@@ -209,7 +228,7 @@ func (r *rebuilder) prepare(ctx context.Context) error {
 // openUnmarked is open, unless the folder is known to need a rebuild.
 func (r *rebuilder) openUnmarked(ctx context.Context) error {
 	o := r.options
-	creates := o.rebuilt || (o.Init || o.Join) && !o.expectsRebuild()
+	creates := r.rebuilt() || o.creation() != notCreated && !o.expectsRebuild()
 	if verdict := r.verdict(); verdict.Interrupted() || verdict.Err != nil && datadir.HasStore(o.Dir) {
 		return verdict.Err
 	}
@@ -319,7 +338,7 @@ func (r *rebuilder) machineMayExceed(entries uint64) bool {
 	return applied != nil && (r.engine.hasJoined() || applied() > entries)
 }
 
-// rebuild makes one attempt. After a success, the folder has no store, and the options make the node join.
+// rebuild makes one attempt. After a success, the folder has no store, and the next attempt to open it joins.
 func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	o := r.options
 	logDir := filepath.Join(o.Dir, storage.LogName)
@@ -348,11 +367,7 @@ func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	if p.spare && r.lacksSpace(r.newBytes(&p.source)) {
 		r.deleteSpare(filepath.Join(o.Dir, aside))
 	}
-	o.Init = false
-	o.Join = true
-	o.Peers = append(o.Peers, p.source.Address) // the others may be unable to answer a join
-	o.rebuilt = true
-	o.source = meeting.Card{Cluster: p.source.Cluster, Founding: p.source.Origin.Founding}
+	r.sources = append(r.sources, p.source)
 	return nil
 }
 

@@ -25,7 +25,7 @@ const (
 func (r *rebuilder) watch(ctx context.Context) {
 	e := r.engine
 	marked := r.verdict().State == datadir.Failed
-	copying := r.options.rebuilt || rebuilds.HasSpares(r.options.Dir)
+	copying := r.rebuilt() || rebuilds.HasSpares(r.options.Dir)
 	defer r.claims.Release(r.options.Dir)
 	for rest := watchEvery; pause(ctx, rest); {
 		began := time.Now()
