@@ -32,84 +32,8 @@ import (
 //  3. No step relies on an earlier attempt. After a crash, the store is still unusable or
 //     missing, or its member was removed, and the next attempt begins with the first step.
 
-const (
-	rebuildPause  = 500 * time.Millisecond // at least, between two attempts
-	rebuildRemind = 30 * time.Second       // between two log lines about the wait
-
-	// badBlockPatience is how long a start reads a bad block again before it gives the store up.
-	badBlockPatience = 10 * time.Second
-	// headSlice is how long it asks the peers for an unreadable head meanwhile, between two reads.
-	headSlice = 2 * time.Second
-)
-
-// openRepaired is openStore, with the repairs that need peers before the node runs.
-func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err error) {
-	o := &e.options
-	r := &rebuilder{engine: e, options: o, first: first, patientUntil: time.Now().Add(badBlockPatience)}
-	if r.verdict().State == datadir.HalfMoved {
-		folder, err := rebuilds.Lock(o.Dir) // puts the store back
-		if err != nil {
-			return err
-		}
-		_ = folder.Close() // otherwise the store does not open
-	}
-	if !o.AutoRebuild {
-		return r.open(ctx)
-	}
-	e.rebuilder = r
-	if r.claims = new(rebuilds.Claims); o.host != nil {
-		r.claims = &o.host.claims
-	}
-	defer func() {
-		if err != nil { // otherwise watch releases it
-			r.claims.Release(o.Dir)
-		}
-	}()
-	if err := r.prepare(ctx); err != nil {
-		return err
-	}
-	for {
-		began := time.Now()
-		r.relieve(ctx) // a full disk may have ended the last process
-		cause := r.openUnmarked(ctx)
-		if !needsRebuild(cause) || r.rebuilt() && diskread.IsBadBlock(cause) { // a further new store would fail, too
-			return cause
-		}
-		if r.mayPass(cause) && pause(ctx, rebuildPause) {
-			continue
-		}
-		mayOpen := r.verdict().State == datadir.Failed
-		err := r.rebuild(ctx, cause)
-		switch {
-		case err == nil:
-			continue
-		case discovery.IsRefusal(err):
-			if !errors.Is(err, rebuilds.ErrNoRoom) { // with more space, the rebuild continues
-				datadir.Unmark(o.Dir, r.storeID()) // an operator's next start is as without the option
-			}
-			if mayOpen { // a block that could not be read may have returned
-				if cause = r.open(ctx); cause == nil {
-					return nil
-				}
-			}
-			if len(first) > 1 { // the refusal has the remedy; a node without peers may be at its first start
-				cause = datadir.Automatic.Err(cause)
-			}
-			return fmt.Errorf("%w; not rebuilt: %w", cause, err)
-		case errors.As(err, new(folderError)):
-			return fmt.Errorf("rebuild the store in %s: %w; check the disk and its free space", o.Dir, err)
-		case mayOpen:
-			// The others may need its vote. watch continues the attempts.
-			if cause = r.open(ctx); !needsRebuild(cause) {
-				return cause
-			}
-		}
-		r.remind(cause, err)
-		if !pause(ctx, max(rebuildPause, time.Since(began))) {
-			return fmt.Errorf("%w; not rebuilt: %w: %w", datadir.Automatic.Err(cause), err, context.Cause(ctx))
-		}
-	}
-}
+// rebuildRemind is the time between two log lines about the wait for a rebuild.
+const rebuildRemind = 30 * time.Second
 
 // needsRebuild reports whether a new store ends an error. That is not so for ErrDiverged:
 // its cause is a bug, and the store may be the only one that is right.
@@ -130,15 +54,14 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// rebuilder repairs or replaces the store of an engine.
+// rebuilder replaces the store of an engine. The starter uses it until the node runs, and then watch does.
 type rebuilder struct {
-	engine       *Engine
-	options      *Options
-	first        config.Servers
-	claims       *rebuilds.Claims   // shared by the groups of a Host
-	sources      []discovery.Source // the peer that has helped with each rebuild of this start; final once the node runs
-	remindAt     time.Time
-	patientUntil time.Time // see badBlockPatience
+	engine   *Engine
+	options  *Options
+	first    config.Servers
+	claims   *rebuilds.Claims   // shared by the groups of a Host; nil without Options.AutoRebuild
+	sources  []discovery.Source // the peer that has helped with each rebuild of this start; final once the node runs
+	remindAt time.Time
 }
 
 // folderError is an error of the node's own disk, which ends the attempts.
@@ -176,66 +99,6 @@ func (r *rebuilder) attempt() attempt {
 
 func (r *rebuilder) rescue() *discovery.Rescue {
 	return discovery.NewRescue(r.attempt().discovery, r.first.ClusterID(r.options.Cluster))
-}
-
-// mayPass reports whether damage is a bad block that should be read again.
-func (r *rebuilder) mayPass(damage error) bool {
-	return diskread.IsBadBlock(damage) && time.Now().Before(r.patientUntil)
-}
-
-// open opens the store. If the values in its head are damaged, it first gets them from a peer.
-func (r *rebuilder) open(ctx context.Context) error {
-	for {
-		damage := r.engine.openStore(ctx, r.attempt())
-		if !errors.Is(damage, ErrDamaged) {
-			return damage
-		}
-		readAgain := r.mayPass(damage)
-		repaired, err := storage.RepairHead(storage.Options{Dir: r.options.Dir}, func(head []byte) error {
-			r.options.Log.Warn("the head of the list is damaged; asking the peers for its values", "error", datadir.Automatic.Err(damage))
-			if !readAgain {
-				return r.rescue().RepairHead(ctx, head)
-			}
-			briefly, cancel := context.WithTimeout(ctx, headSlice)
-			defer cancel()
-			return r.rescue().RepairHead(briefly, head)
-		})
-		switch {
-		case err != nil && readAgain && pause(ctx, rebuildPause):
-			continue
-		case err != nil:
-			return fmt.Errorf("%w; not repaired from a peer: %w", damage, err)
-		case !repaired:
-			return damage
-		}
-		r.options.Log.Info("repaired the head of the list")
-		return r.engine.openStore(ctx, r.attempt())
-	}
-}
-
-// prepare keeps Init and Join from formatting the folder of a node that has run before.
-func (r *rebuilder) prepare(ctx context.Context) error {
-	o := r.options
-	if _, err := storage.ReadIdentity(o.Dir); o.creation() == notCreated || !errors.Is(err, ErrNoStore) || o.expectsRebuild() {
-		return nil
-	}
-	if started, err := r.rescue().StartedBefore(ctx, r.first); !started {
-		return err
-	}
-	return rebuilds.Expect(o.Dir)
-}
-
-// openUnmarked is open, unless the folder is known to need a rebuild.
-func (r *rebuilder) openUnmarked(ctx context.Context) error {
-	o := r.options
-	creates := r.rebuilt() || o.creation() != notCreated && !o.expectsRebuild()
-	if verdict := r.verdict(); verdict.Interrupted() || verdict.Err != nil && datadir.HasStore(o.Dir) {
-		return verdict.Err
-	}
-	if _, err := storage.ReadIdentity(o.Dir); errors.Is(err, ErrNoStore) && !creates { // also for a member that is not among its Peers
-		return err
-	}
-	return r.open(ctx)
 }
 
 // rebuildPlan is what the checks before a rebuild have found.
