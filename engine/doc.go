@@ -66,4 +66,16 @@
 // Package engine/internal/apply passes the list to the machine and keeps the images. Package
 // internal/peers/discovery finds a node's identity and the other members. Package
 // paxos/internal/core/notes has the replicated time, term and metadata.
+//
+// These files have the life of a node:
+//
+//	engine.go        the type Engine
+//	start.go         Start, and its wait for the machine; join.go has the start in the background
+//	startstates.go   the states in which a start opens, repairs or replaces the store
+//	open.go          one attempt to open the store, and to start the node on it
+//	rebuild.go       the checks and steps of Options.AutoRebuild
+//	rebuildspace.go  the disk space for a rebuild, and the deletion of old stores
+//	rebuildwatch.go  the part of a rebuild for a running node
+//	run.go           the goroutines around the node
+//	end.go           Stop, and the end after an error
 package engine
