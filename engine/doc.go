@@ -67,7 +67,7 @@
 // internal/peers/discovery finds a node's identity and the other members. Package
 // paxos/internal/core/notes has the replicated time, term and metadata.
 //
-// These files have the life of a node:
+// These files start, run and stop a node:
 //
 //	engine.go        the type Engine
 //	start.go         Start, and its wait for the machine; join.go has the start in the background

@@ -14,7 +14,7 @@ func (e *Engine) end(reason error) {
 	}
 	e.cancel()
 	e.logFailure(reason)
-	e.goroutines.Wait() // they use the node and set failure, and that of joinLater may still start the node
+	e.goroutines.Wait() // they use the node and set failure, and joinLater's goroutine may still start the node
 	err := errors.Join(reason, e.failure)
 	if e.hasJoined() {
 		err = errors.Join(err, e.node.Stop())

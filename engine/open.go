@@ -16,11 +16,11 @@ import (
 	"paxos/transport/stream"
 )
 
-// creation is how a start creates the store if the folder has none.
+// creation is how an attempt creates the store if the folder has none.
 type creation uint8
 
 const (
-	notCreated creation = iota // the start fails with ErrNoStore
+	notCreated creation = iota // only a rebuild can replace a missing store
 	byInit                     // for one of the first members
 	byPreload                  // for the only first member, with the machine's state as its image
 	byJoin                     // for a member that was added to a running cluster

@@ -192,7 +192,7 @@ func (r *rebuilder) machineMayExceed(entries uint64) bool {
 	return applied != nil && (r.engine.hasJoined() || applied() > entries)
 }
 
-// rebuild makes one attempt. After a success, the folder has no store, and the next attempt to open it joins.
+// rebuild tries once to replace the store. After a success, the folder has no store, and the next attempt joins.
 func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	o := r.options
 	logDir := filepath.Join(o.Dir, storage.LogName)

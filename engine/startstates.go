@@ -24,12 +24,12 @@ const (
 )
 
 // startState is what a start does next to get an open store. starter.step has the transitions.
-// docs/internals/storage.md has them as a table, beside that of the verdicts.
+// docs/internals/storage.md has them as a table, beside the table of verdicts.
 type startState uint8
 
 const (
 	puttingBack startState = iota // puts a half-moved store back; every start begins here
-	openingOnce                   // opens the store, without Options.AutoRebuild; the others below need that option
+	openingOnce                   // opens the store, without Options.AutoRebuild; askingPeers to waiting need that option
 	askingPeers                   // finds out whether a folder without a store has had one
 	opening                       // opens or creates the store, unless the folder is known to need a rebuild
 	rereading                     // gives a bad block time to pass
@@ -83,7 +83,7 @@ func (s *starter) step(ctx context.Context, state startState) (startState, error
 		if pause(ctx, rebuildPause) {
 			return opening, nil
 		}
-		return rebuilding, nil // no peer answers once ctx has ended, and the states after this one report that
+		return rebuilding, nil // the rebuild fails, because ctx has ended; its error explains why the store was not rebuilt
 	case rebuilding:
 		return s.tryRebuild(ctx)
 	case refused:
@@ -155,7 +155,7 @@ func (s *starter) beginRound(ctx context.Context) (startState, error) {
 
 // tryRebuild is the state rebuilding.
 func (s *starter) tryRebuild(ctx context.Context) (startState, error) {
-	// The verdict comes first: the attempt may itself mark a store as failed that is known not to open.
+	// Read the verdict first: the rebuild may itself set the mark Failed, on a store that does not open.
 	s.mayOpen = s.verdict().State == datadir.Failed
 	switch s.obstacle = s.rebuild(ctx, s.cause); {
 	case s.obstacle == nil: // the folder is empty, so the node joins
@@ -195,16 +195,26 @@ func (s *starter) mayPass(damage error) bool {
 // openUnmarked is open, unless the folder is known to need a rebuild.
 func (s *starter) openUnmarked(ctx context.Context) error {
 	o := s.options
-	// A folder that has had a store gets a new one only after its member was replaced (rule 10).
-	mayCreate := s.rebuilt() || o.creation() != notCreated && !o.expectsRebuild()
-	// The store itself ignores the marks Mismatched and Failed. In a folder without a store, only an interruption counts.
+	// storage.Open ignores the marks Mismatched and Failed, so they are checked here. Without a store, this check heeds only an interruption.
 	if verdict := s.verdict(); verdict.Interrupted() || verdict.Err != nil && datadir.HasStore(o.Dir) {
 		return verdict.Err
 	}
-	if _, err := storage.ReadIdentity(o.Dir); errors.Is(err, ErrNoStore) && !mayCreate { // also for a member that is not among its Peers
+	if _, err := storage.ReadIdentity(o.Dir); errors.Is(err, ErrNoStore) && !s.mayCreate() { // also for a member that is not among its Peers
 		return err
 	}
 	return s.open(ctx)
+}
+
+// mayCreate reports whether the next attempt may create a store.
+func (s *starter) mayCreate() bool {
+	switch s.attempt().creation {
+	case byRebuild:
+		return true
+	case notCreated:
+		return false
+	}
+	// A folder that has had a store gets a new one only after its member was replaced (rule 10).
+	return !s.options.expectsRebuild()
 }
 
 // open opens the store. If the values in its head are damaged, it first gets them from a peer.
