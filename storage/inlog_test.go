@@ -137,6 +137,46 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 	must(t, w.close(nil))
 }
 
+// A start indexes no vote that the checkpoint has applied, so only the head's own reference keeps the segment.
+func TestAHeadKeepsItsSegmentAfterARestart(t *testing.T) {
+	w := opened1(t)
+	w.store.front.logBytes = 1 << 20
+	votesIn(t, w, 1, 80)
+	value := vote(5, 1).Vote.Value
+	c := w.freeze(80)
+	c.Head, c.HeadTail, c.HeadEntries = []byte("<>"), 1, []protocol.Extract{{Instance: 1, Block: value}}
+	must(t, w.store.Checkpoint(c))
+	if w.store.last.Covers.Segment < 2 {
+		t.Fatal("the replay begins in the head's segment")
+	}
+	for range 2 { // the second start finds what the first one has left
+		reopened(t, w)
+		_, err := w.store.ReleaseSpace()
+		must(t, err)
+		if _, head, err := w.store.Head(); err != nil || string(head) != "<"+string(value)+">" {
+			t.Fatalf("a head of %d bytes, %v", len(head), err)
+		}
+	}
+}
+
+func TestAPinThatMakesTheLogTooLongIsLost(t *testing.T) {
+	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
+	w.store.front.logBytes = 2 * w.segmentBytes
+	pin, err := w.store.Pin()
+	must(t, err)
+	for i := protocol.Instance(1); i <= 8; i++ {
+		voted := vote(5, i)
+		voted.Vote.Value = make([]byte, w.segmentBytes/2)
+		must(t, w.commit(voted))
+	}
+	must(t, w.save(w.freeze(8)))
+	if w.store.Pinned() {
+		t.Errorf("the pin keeps %d segments", w.segments())
+	}
+	pin.Release()
+	must(t, w.close(nil))
+}
+
 func TestTheExcessIsTheOldestChunksBeyondTheLimit(t *testing.T) {
 	w := opened1(t)
 	for i := protocol.Instance(1); i <= 3; i++ {
