@@ -222,10 +222,7 @@ func TestARebuildContinuesIfTheOldStoreCannotBeDeleted(t *testing.T) {
 
 func TestAStartFailsIfNoPeerHasTheDamagedHead(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		nodes := startCluster(t, 3)
-		overwrite(t, nodes[0], 200) // so many that the head refers to the log
-		agree(t, nodes, 200)
-		stopAll(nodes)
+		nodes := stoppedWithHeadsInLogs(t)
 		n := nodes[0]
 		baddisk.Hide(t, filepath.Join(n.path(storage.LogName), "*.wal"))
 		wantError(t, n.tryStart(), ErrDamaged, "not repaired from a peer")

@@ -79,12 +79,18 @@ func TestALoneNodeWhoseStoreIsReadableAgainNeedsNoRebuild(t *testing.T) {
 	})
 }
 
+// stoppedWithHeadsInLogs returns three stopped nodes with 200 commands: so many that each head refers to its log.
+func stoppedWithHeadsInLogs(t *testing.T) []*testNode {
+	nodes := startCluster(t, 3)
+	overwrite(t, nodes[0], 200)
+	agree(t, nodes, 200)
+	stopAll(nodes)
+	return nodes
+}
+
 func TestAStartThatWaitsForAHeadReadsItsDiskAgain(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		nodes := startCluster(t, 3)
-		overwrite(t, nodes[0], 200) // so many that the head refers to the log
-		agree(t, nodes, 200)
-		stopAll(nodes)
+		nodes := stoppedWithHeadsInLogs(t)
 		n := nodes[0]
 		heal := baddisk.Hide(t, filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
 		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{"the head of the list is damaged", sync.OnceFunc(heal)}})
