@@ -13,7 +13,7 @@
 // A side protocol is an exchange between processes that decides no instance of the list, such as that of versions or
 // checksums. Packages founding, compare and links each have one, and package gate stands before all. Packages checkpoints,
 // retention, lostvotes, install, space, witness and policy each have one duty beside the cores. None of them knows the machine.
-// It calls them in the order of a turn, and the runtime asks them directly, through the fields of [Machine].
+// It calls them in the order of a turn, and the runtime asks most of them directly, through the fields of [Machine].
 //
 // # Files
 //
