@@ -20,7 +20,6 @@ type Stored struct {
 
 // Agreement is one process's part in the choice of the id. Only list servers vote.
 type Agreement struct {
-	self  protocol.Sender
 	cores *cores.Set
 
 	stored Stored
@@ -47,8 +46,8 @@ const firstReportPause, longestReportPause = 100 * time.Millisecond, 2 * time.Se
 const saveRetry = 10 * time.Second
 
 // New returns the Agreement of a process. The cores must be restored.
-func New(self protocol.Sender, c *cores.Set, s Stored) *Agreement {
-	a := &Agreement{self: self, cores: c}
+func New(c *cores.Set, s Stored) *Agreement {
+	a := &Agreement{cores: c}
 	a.restore(s)
 	return a
 }
@@ -59,8 +58,8 @@ func (a *Agreement) restore(s Stored) {
 	}
 	a.stored = s
 	a.vote = s.Vote
-	isVoter := protocol.HasMember(a.cores.List.Members().Voters, a.self.ID)
-	a.copied = a.ID() != 0 && !a.cores.BindsOthers(a.self.ID) && !isVoter
+	isVoter := protocol.HasMember(a.cores.List.Members().Voters, a.cores.Self.ID)
+	a.copied = a.ID() != 0 && !a.cores.BindsOthers(a.cores.Self.ID) && !isVoter
 }
 
 // Regain takes a lost vote that could be read after all, unless a later vote has replaced it.
@@ -118,12 +117,12 @@ func (a *Agreement) Step(from protocol.Sender, r *protocol.Founding, out *protoc
 	case !sameLeader: // the sender may have another list
 	case theirs != 0:
 		a.decide(theirs)
-	case a.leader.Proposer == a.self.ID:
+	case a.leader.Proposer == a.cores.Self.ID:
 		a.count(from, r)
 	case r.Vote.Ballot == a.leader:
 		a.voteFor(r.Vote.ID)
 	}
-	if !r.Answer && from != a.self {
+	if !r.Answer && from != a.cores.Self {
 		if answer := a.ownReport(); answer != nil {
 			answer.Answer = true
 			a.send(from.ID, answer, out)
@@ -207,7 +206,7 @@ func (a *Agreement) Report(now protocol.Time, seeds []protocol.NodeID, out *prot
 	a.repeats++
 	leader := a.leader.Proposer
 	to := []protocol.NodeID{leader}
-	if toAll := a.copied || leader == a.self.ID || a.ID() == 0 && a.runsEarlierRelease(leader); toAll {
+	if toAll := a.copied || leader == a.cores.Self.ID || a.ID() == 0 && a.runsEarlierRelease(leader); toAll {
 		to = append(protocol.IDs(a.cores.AllMembers()), seeds...)
 	}
 	for _, id := range slices.DeleteFunc(to, a.runsEarlierRelease) {
@@ -228,7 +227,7 @@ func (a *Agreement) ownReport() *protocol.Founding {
 // promise with a decided id, so an idle restart writes nothing; see the machine's logRestored.
 func (a *Agreement) send(to protocol.NodeID, r *protocol.Founding, out *protocol.Output) {
 	send := protocol.Send{To: protocol.GroupAcceptors, Only: protocol.Peer{Role: protocol.RoleServer, ID: to}, Msg: r}
-	if r.Vote.Decided() != 0 && to != a.self.ID {
+	if r.Vote.Decided() != 0 && to != a.cores.Self.ID {
 		out.Now = append(out.Now, send)
 		return
 	}

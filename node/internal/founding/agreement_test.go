@@ -15,7 +15,7 @@ import (
 
 func TestOnlyADecidedIDLeavesWithoutWaitingForTheDisk(t *testing.T) {
 	const self, peer = 1, 2
-	a := Agreement{self: server(self)}
+	a := Agreement{cores: &cores.Set{Self: server(self)}}
 	ballot := protocol.Ballot{Round: 7, Proposer: peer, Incarnation: 1}
 	for name, c := range map[string]struct {
 		to    protocol.NodeID
@@ -43,6 +43,7 @@ func server(id protocol.NodeID) protocol.Sender {
 func following(t *testing.T, leader protocol.Ballot) *Agreement {
 	self := server(1)
 	c := &cores.Set{
+		Self:    self,
 		List:    list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}})}),
 		Pins:    new(protocol.StoreBindings),
 		Version: version.Latest,
@@ -56,7 +57,7 @@ func following(t *testing.T, leader protocol.Ballot) *Agreement {
 	if c.Acceptor, err = acceptor.New(acceptor.Config{Self: self, Pins: c.Pins}, acceptor.Restored{}); err != nil {
 		t.Fatal(err)
 	}
-	a := New(self, c, Stored{})
+	a := New(c, Stored{})
 	a.Follow(&protocol.Heartbeat{Ballot: leader, Pins: c.Pins.List()})
 	return a
 }

@@ -12,7 +12,6 @@ import (
 
 // Config has the parts of a process that its Gate uses.
 type Config struct {
-	Self      protocol.Peer
 	Cores     *cores.Set
 	Founding  *founding.Agreement
 	Sightings *rollback.Sightings // nil: this process keeps none
@@ -39,7 +38,7 @@ func New(c Config) *Gate { return &Gate{cfg: c} }
 // Hear passes a message to package rollback. If that completes the check with the sender,
 // it returns the message that has waited for the check. The caller must handle that one first.
 func (g *Gate) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) (released protocol.Message) {
-	if from.Peer == g.cfg.Self {
+	if from.Peer == g.cfg.Cores.Self.Peer {
 		return nil
 	}
 	if g.cfg.Sightings != nil {
@@ -54,7 +53,7 @@ func (g *Gate) Hear(now protocol.Time, from protocol.Sender, msg protocol.Messag
 // Admit returns the message that the other parts may handle: msg, or an Accept without its mark. It returns nil if msg is
 // dropped, waits for the first check, or is handled here, as reports of the founding and messages of mismatched stores are.
 func (g *Gate) Admit(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) protocol.Message {
-	checksOwnStore := g.cfg.Progress != nil && from.Peer != g.cfg.Self
+	checksOwnStore := g.cfg.Progress != nil && from.Peer != g.cfg.Cores.Self.Peer
 	// The process ends with this turn if the check has failed, and must not vote until then.
 	if checksOwnStore && (out.Fatal != nil || g.cfg.Progress.Holds(from, msg)) {
 		return nil
@@ -184,7 +183,7 @@ func (g *Gate) compareBindings(theirs []protocol.StoreBinding) (own, others bool
 			continue
 		}
 		g.Contradict(binding.Acceptor)
-		if g.cfg.Cores.Acceptor != nil && binding.Acceptor == g.cfg.Self.ID {
+		if g.cfg.Cores.Acceptor != nil && binding.Acceptor == g.cfg.Cores.Self.ID {
 			own = true
 		} else {
 			others = true

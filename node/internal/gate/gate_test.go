@@ -33,8 +33,8 @@ func learnerGate() *Gate {
 	members := list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}})
 	members.Next = 4
 	self := protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleLearner, ID: 1}}
-	c := &cores.Set{List: list.New(list.Options{Members: members}), Pins: protocol.NewStoreBindings(heartbeat.Pins)}
-	return New(Config{Self: self.Peer, Cores: c, Founding: founding.New(self, c, founding.Stored{})})
+	c := &cores.Set{Self: self, List: list.New(list.Options{Members: members}), Pins: protocol.NewStoreBindings(heartbeat.Pins)}
+	return New(Config{Cores: c, Founding: founding.New(c, founding.Stored{})})
 }
 
 func admit(g *Gate, from protocol.Sender, msg protocol.Message) protocol.Message {

@@ -1,4 +1,4 @@
-// Package install lets a process catch up from a peer's checkpoint, when the peers no longer have its next instance in
+// Package install lets a process catch up from a peer's checkpoint, if the peers have dropped its next instance from
 // their logs. Package internal/core/fetch moves the bytes, and package catchup reads and writes the stores. One attempt is:
 //
 //  1. [CatchUp.Advance] fetches the list's head, checks it, and requests what this process lacks: chunks, and perhaps an image;

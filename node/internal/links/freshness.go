@@ -70,7 +70,7 @@ func (m *Monitor) sendsNoReports(now protocol.Time, leader protocol.Ballot, out 
 		f.leader = leader
 		f.leaderAt = now
 	}
-	if id == m.server.ID || m.server.Features.HeardSince(id, f.leaderAt) {
+	if id == m.server.Self.ID || m.server.Features.HeardSince(id, f.leaderAt) {
 		return !m.Reports(id)
 	}
 	if l := m.To(id); l != nil && l.Last.Ballot != leader {

@@ -34,7 +34,7 @@ func NewGauge(m *Monitor, member *health.Member, out *protocol.Output) *Gauge {
 func (g *Gauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace {
 	m := g.monitor
 	pace := health.Pace{Ballot: leader, Queued: true}
-	if leader.Proposer == m.server.ID {
+	if leader.Proposer == m.server.Self.ID {
 		pace.Leader = m.quorumRoundTrip(now)
 	}
 	link := m.To(leader.Proposer)

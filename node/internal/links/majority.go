@@ -12,8 +12,8 @@ import (
 // chooseRecipients keeps Accepts from the members that are far behind, or whose links cannot carry them, as
 // long as the others are a majority. These members request the decided values at their own pace.
 func (m *Monitor) chooseRecipients(now protocol.Time) {
-	recipients := []protocol.NodeID{m.server.ID}
-	prompt := []protocol.NodeID{m.server.ID}
+	recipients := []protocol.NodeID{m.server.Self.ID}
+	prompt := []protocol.NodeID{m.server.Self.ID}
 	for _, l := range m.All() {
 		switch {
 		case l.Silent(now):
@@ -31,12 +31,12 @@ func (m *Monitor) chooseRecipients(now protocol.Time) {
 
 // IsMajority reports whether some servers can decide the next instances.
 func (m *Monitor) IsMajority(ids []protocol.NodeID) bool {
-	return membership.IsMajority(&m.voters, ids, m.server.List.Applied())
+	return membership.IsMajority(&m.server.Voters, ids, m.server.List.Applied())
 }
 
 // NearestVoters returns the links to the voters, the slowest one last.
 func (m *Monitor) NearestVoters(now protocol.Time) []*Link {
-	all := slices.DeleteFunc(slices.Clone(m.All()), func(l *Link) bool { return !m.voters.All().Contains(l.ID) })
+	all := slices.DeleteFunc(slices.Clone(m.All()), func(l *Link) bool { return !m.server.Voters.All().Contains(l.ID) })
 	slices.SortStableFunc(all, func(a, b *Link) int { return cmp.Compare(a.RoundTrip(now), b.RoundTrip(now)) })
 	return all
 }
@@ -45,7 +45,7 @@ func (m *Monitor) NearestVoters(now protocol.Time) []*Link {
 // slowest one last. It returns none if that takes a voter whose version sends no reports.
 func (m *Monitor) nearestMajority(now protocol.Time) []*Link {
 	all := m.NearestVoters(now)
-	ids := []protocol.NodeID{m.server.ID}
+	ids := []protocol.NodeID{m.server.Self.ID}
 	for n, l := range all {
 		if m.IsMajority(ids) {
 			return all[:n]

@@ -14,7 +14,6 @@ import (
 // Server has the parts of a list server that a Monitor reads and directs.
 type Server struct {
 	*cores.Set
-	ID       protocol.NodeID
 	Frontend *frontend.Frontend
 	Fetchers []*fetch.Fetcher
 }
@@ -23,7 +22,6 @@ type Server struct {
 type Monitor struct {
 	*Table
 	server    Server
-	voters    protocol.Membership
 	refusals  refusals
 	stall     stall
 	overflow  overflow
@@ -52,11 +50,10 @@ type overflow struct {
 // NewMonitor returns the Monitor of a list server.
 func NewMonitor(t *Table, s Server) *Monitor { return &Monitor{Table: t, server: s} }
 
-// Configure sets the voters, and links this server to all members and seeds.
-func (m *Monitor) Configure(now protocol.Time, voters protocol.Membership, seeds []protocol.NodeID) {
-	m.voters = voters
-	ids := append(protocol.IDs(m.server.AllMembers()), seeds...)
-	m.setPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.ID }))
+// Configure links this server to all members and seeds. It must be called when these, or the voters, have changed.
+func (m *Monitor) Configure(now protocol.Time) {
+	ids := append(protocol.IDs(m.server.AllMembers()), m.server.Seeds...)
+	m.setPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.Self.ID }))
 	m.chooseRecipients(now)
 }
 
@@ -110,7 +107,7 @@ func (m *Monitor) Tick(now protocol.Time, out *protocol.Output) {
 	m.chooseRecipients(now)
 	if m.refusals.own {
 		m.refusals.own = false
-		m.resend(now, m.server.ID, Refused, out)
+		m.resend(now, m.server.Self.ID, Refused, out)
 	}
 	pending := !m.server.Frontend.Idle() || m.server.Proposer.Stats().InFlight > 0
 	due := m.stall.tick(m.server.List.Applied(), pending)
@@ -173,7 +170,7 @@ func (m *Monitor) noteRefusals() {
 		r.submits = droppedRuns(p)
 		r.whileFull = p.Refused
 		// The senders are not recorded, so all servers are informed.
-		m.refuse(m.server.ID)
+		m.refuse(m.server.Self.ID)
 		for _, l := range m.All() {
 			l.Refuse()
 		}
@@ -184,7 +181,7 @@ func (m *Monitor) refuse(id protocol.NodeID) {
 	if l := m.To(id); l != nil {
 		l.Refuse()
 	}
-	m.refusals.own = m.refusals.own || id == m.server.ID
+	m.refusals.own = m.refusals.own || id == m.server.Self.ID
 }
 
 // farBehind reports whether the values in new Accepts would have to be sent again later,

@@ -40,16 +40,14 @@ func New(p Parts) *Machine {
 	}
 	m.Copies = witness.NewCopies(&m.Set)
 	if p.LinkTable != nil {
-		m.Links = links.NewMonitor(p.LinkTable, links.Server{
-			Set: &m.Set, ID: p.Self.ID, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher},
-		})
+		m.Links = links.NewMonitor(p.LinkTable, links.Server{Set: &m.Set, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher}})
 	}
 
 	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
 	m.configure(0)
 	m.unlogged = !m.Promised().IsZero() || m.BindsOthers(m.Self.ID)
-	m.Founding = founding.New(p.Self, &m.Set, p.RestoredFounding)
-	m.Gate = gate.New(gate.Config{Self: p.Self.Peer, Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
+	m.Founding = founding.New(&m.Set, p.RestoredFounding)
+	m.Gate = gate.New(gate.Config{Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
 	m.Comparer = compare.NewComparer(p.Self.Peer, p.List, p.Chunks)
 	m.Policy = policy.New(policy.Process{
 		Set: &m.Set, Gate: m.Gate, Founding: m.Founding, Links: m.Links, Checkpoints: m.Checkpoints, Recovery: m.Recovery,

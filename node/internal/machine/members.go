@@ -14,7 +14,7 @@ func (m *Machine) configure(now protocol.Time) {
 	}
 	m.ReadVoters()
 	if m.Links != nil {
-		m.Links.Configure(now, m.Voters, m.Seeds)
+		m.Links.Configure(now)
 	}
 	m.Learner.Configure(m.Voters)
 	m.CatchUp.ChooseSources()
@@ -55,7 +55,7 @@ func (m *Machine) dropBindings() {
 func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	m.Seeds = ids
 	if m.Links != nil {
-		m.Links.Configure(now, m.Voters, m.Seeds)
+		m.Links.Configure(now)
 	}
 	m.CatchUp.ChooseSources()
 	m.newMembers = true // the transport must connect to them

@@ -39,13 +39,13 @@ func newPolicy(t *testing.T, id protocol.NodeID, members list.Members) *Policy {
 	c.Proposer = proposer.New(proposer.Config{Self: c.Self, Quorum: c.Voters.All(), Pins: c.Pins}, proposer.Restored{}, c.List)
 	c.Learner = learner.New(learner.Config{Self: c.Self, Quorum: c.Voters.All(), Pins: c.Pins}, 0, nil)
 	p := Process{
-		Set: c, Founding: founding.New(c.Self, c, founding.Stored{}), Gate: gate.New(gate.Config{}), Checkpoints: checkpoints.NewSchedule(c),
+		Set: c, Founding: founding.New(c, founding.Stored{}), Gate: gate.New(gate.Config{}), Checkpoints: checkpoints.NewSchedule(c),
 		Recovery: lostvotes.New(lostvotes.Config{Cores: c}), CatchUp: install.New(install.Config{}), Space: space.NewLimiter(space.Process{Set: c}),
 		Out: new(protocol.Output),
 	}
 	table := &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
-	p.Links = links.NewMonitor(table, links.Server{Set: c, ID: id})
-	p.Links.Configure(reportedAt, c.Voters, nil)
+	p.Links = links.NewMonitor(table, links.Server{Set: c})
+	p.Links.Configure(reportedAt)
 	return New(p, Config{})
 }
 
