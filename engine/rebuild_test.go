@@ -324,13 +324,19 @@ func TestAVolumeNeedsSpaceForOnlyOneStore(t *testing.T) {
 	})
 }
 
+// startRebuildingGroup starts group g with AutoRebuild on three hosts, and has it apply one command.
+func startRebuildingGroup(t *testing.T) ([]*Host, []*testNode, Options) {
+	hosts := startHosts(t, 3)
+	o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
+	nodes := startGroupWith(t, hosts, "g", o)
+	propose(t, nodes[0], "x")
+	agree(t, nodes, 1)
+	return hosts, nodes, o
+}
+
 func TestAGroupOfAHostIsRebuilt(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		hosts := startHosts(t, 3)
-		o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
-		nodes := startGroupWith(t, hosts, "g", o)
-		propose(t, nodes[0], "x")
-		agree(t, nodes, 1)
+		hosts, nodes, o := startRebuildingGroup(t)
 		wantSilence(t, nodes)
 		n := nodes[2]
 		must(t, n.Stop())

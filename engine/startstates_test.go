@@ -364,11 +364,7 @@ func TestAFailedStoreThatDoesNotOpenReportsItsDamage(t *testing.T) {
 
 func TestAFailedStartGivesUpItsClaimToSpace(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		hosts := startHosts(t, 3)
-		o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
-		nodes := startGroupWith(t, hosts, "g", o)
-		propose(t, nodes[0], "x")
-		agree(t, nodes, 1)
+		hosts, nodes, o := startRebuildingGroup(t)
 		must(t, nodes[2].Stop())
 		h := hosts[2]
 		must(t, os.RemoveAll(nodes[2].Engine.options.Dir))

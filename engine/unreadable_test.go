@@ -51,11 +51,7 @@ func TestGroupsReturnWithTheJournalsOfTheirHosts(t *testing.T) {
 
 func TestABadJournalDoesNotPreventARebuild(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		hosts := startHosts(t, 3)
-		o := Options{AutoRebuild: true, Peers: addressesOf(hosts)}
-		nodes := startGroupWith(t, hosts, "g", o)
-		propose(t, nodes[0], "x")
-		agree(t, nodes, 1)
+		hosts, nodes, o := startRebuildingGroup(t)
 		h, _ := restartWithBadJournal(t, hosts[2])
 		must(t, os.Remove(filepath.Join(h.options.Dir, "g", storage.DatabaseName)))
 		n := nodes[2]
