@@ -22,8 +22,9 @@ import (
 
 // pinningProcess is a running process that has pinned a view of its store for this process.
 type pinningProcess struct {
+	ctx     context.Context // the folder's
 	conn    net.Conn
-	stop    func() bool // cancels closing conn at the end of the folder's context
+	stop    func() bool // cancels closing conn at the end of ctx
 	reader  *bufio.Reader
 	process int
 	meta    pages.Meta
@@ -57,7 +58,7 @@ func connectHost(ctx context.Context, dir string) (*pinningProcess, error) {
 	if err != nil {
 		return nil, connectError(ctx, dir, err)
 	}
-	h := &pinningProcess{conn: conn, reader: bufio.NewReader(conn)}
+	h := &pinningProcess{ctx: ctx, conn: conn, reader: bufio.NewReader(conn)}
 	h.stop = context.AfterFunc(ctx, func() { _ = conn.Close() }) // pending calls return an error
 	if err := h.listen(); err != nil {
 		h.close()
@@ -116,6 +117,9 @@ func (h *pinningProcess) listen() error {
 
 // holds reports whether the view is still pinned.
 func (h *pinningProcess) holds() bool {
+	if h.ctx.Err() != nil { // reads abort at once, but conn is closed later, by another goroutine
+		return false
+	}
 	if err := h.conn.SetDeadline(time.Now().Add(responseTimeout)); err != nil {
 		return false
 	}

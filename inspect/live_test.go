@@ -230,6 +230,10 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 		lose func(f *Folder, s *node.Server, cancel func())
 	}{
 		{"interrupted", func(_ *Folder, _ *node.Server, cancel func()) { cancel() }},
+		{"interrupted, with the connection not yet closed", func(f *Folder, _ *node.Server, cancel func()) {
+			f.host.stop() // the goroutine that closes it may run at any later time
+			cancel()
+		}},
 		{"the folder is gone", func(f *Folder, s *node.Server, _ func()) {
 			must(t, s.Stop())
 			must(t, os.Rename(f.dir, f.dir+".gone"))
