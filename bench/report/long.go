@@ -63,7 +63,7 @@ var timelinePlots = []struct {
 }
 
 // runColours are the colours of the long runs, in turn.
-var runColours = []string{oursColour, "#e69f00"}
+var runColours = []string{"#1565c0", "#e69f00"}
 
 // writeTimelines draws the long runs into dir, if there are any.
 func (r Report) writeTimelines(dir string) error {
