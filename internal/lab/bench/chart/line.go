@@ -7,15 +7,6 @@ type Line struct {
 	Name   string
 	Points []Point
 	Colour string // as in SVG
-	Dashed bool
-}
-
-// dashes returns SVG's stroke-dasharray for the line.
-func (l Line) dashes() string {
-	if l.Dashed {
-		return "6 3"
-	}
-	return "none"
 }
 
 // Linear returns a chart of lines whose axes are linear, and begin at 0.
@@ -32,7 +23,7 @@ func Linear(title, unit, across string, lines []Line) *Chart {
 	c.MaxY = cmp.Or(c.MaxY, 1)
 	c.AddGrid(Ticks(0, c.MaxY))
 	for _, l := range lines {
-		c.AddLine(l.Points, l.Name, l.Colour, l.dashes())
+		c.AddLine(l.Points, l.Name, l.Colour, "none")
 	}
 	return c
 }

@@ -20,7 +20,7 @@ func LogLog(title, unit, across string, lines []Line) *Chart {
 	c.Log = true
 	c.AddGrid(decadeTicks(c.MinY, c.MaxY))
 	for _, l := range lines {
-		c.AddLine(l.Points, l.Name, l.Colour, l.dashes())
+		c.AddLine(l.Points, l.Name, l.Colour, "none")
 		for _, p := range l.Points {
 			c.Add(`<circle cx="%.1f" cy="%.1f" r="3" fill="%s"/>`, c.X(p.X), c.Y(p.Y), l.Colour)
 		}
