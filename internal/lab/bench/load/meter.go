@@ -101,7 +101,7 @@ func (m *Meter) Result() Result {
 	}
 	for i := range m.intervals {
 		h := &m.intervals[i]
-		r.Intervals = append(r.Intervals, Interval{Operations: h.Count(), P99: h.Quantile(0.99)})
+		r.Intervals = append(r.Intervals, Interval{Operations: h.Count(), P99: h.Quantile(0.99), Max: h.Max()})
 	}
 	return r
 }

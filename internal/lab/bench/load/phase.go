@@ -89,7 +89,7 @@ type Result struct {
 // Interval is the measurement of the operations that ended within a part of a phase.
 type Interval struct {
 	Operations uint64
-	P99        time.Duration
+	P99, Max   time.Duration
 }
 
 // KeptUp reports whether about as many operations ended as arrived, and none was left undelivered.

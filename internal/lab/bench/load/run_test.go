@@ -78,7 +78,10 @@ func TestAnOperationCountsInTheIntervalInWhichItEnds(t *testing.T) {
 	}
 	got := m.Result().Intervals
 	if len(got) != 3 || got[0].Operations != 2 || got[1].Operations != 0 || got[2].Operations != 1 || got[2].P99 <= got[0].P99 {
-		t.Errorf("%+v", got)
+		t.Fatalf("%+v", got)
+	}
+	if got[0].Max != 2*time.Millisecond || got[1].Max != 0 || got[2].Max != 2500*time.Millisecond {
+		t.Errorf("longest latencies: %+v", got)
 	}
 }
 
