@@ -2,15 +2,20 @@ package compare
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
+	"paxos/bench/measure"
 	"paxos/bench/system"
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/process"
 	sys "paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
+	"paxos/vfs"
 )
 
 // Interval is the time between two points of a Timeline.
@@ -46,9 +51,12 @@ type Timeline struct {
 type Point struct {
 	PerSecond float64       `json:"per_second"`
 	P99       time.Duration `json:"p99_ns"` // 0 if no operation ended
+	Max       time.Duration `json:"max_ns"` // the longest latency of those that ended
 	RSS       int64         `json:"rss"`
 	Anon      int64         `json:"rss_anonymous"`
 	Disk      int64         `json:"disk"`
+	// Delays are zero if the report does not record them.
+	measure.Delays
 }
 
 // longRun adds a timeline to j.Raw. It removes the cluster's data before it returns.
@@ -70,15 +78,27 @@ func (j *job) longRun(ctx context.Context, l LongRun) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	go func() { fail(watchFree(ctx, j.Host.Dir)) }()
+	path := filepath.Join(j.Host.Dir, "witness")
+	file, err := vfs.OS{}.Create(path)
+	if err != nil {
+		return err
+	}
+	defer os.Remove(path)
+	defer file.Close()
+	stopWitness, err := measure.Witness{File: file, Ticks: measure.ReadTicks, Interval: Interval, Intervals: int(p.Duration / Interval)}.Start()
+	if err != nil {
+		return err
+	}
 	stopSampling := usage.Sample(usage.Options{Processes: func() []*process.Process { return r.Replicas }, Every: Interval, Stores: true})
 	result, err := r.Run(ctx, p, l.Load.At)
 	readings := stopSampling()
-	if err != nil {
+	delays, witnessErr := stopWitness()
+	if err := errors.Join(err, witnessErr); err != nil {
 		return err
 	}
 	t := Timeline{LongRun: l, Max: result.Max}
 	for i, interval := range result.Intervals {
-		point := Point{PerSecond: float64(interval.Operations) / Interval.Seconds(), P99: interval.P99}
+		point := Point{PerSecond: float64(interval.Operations) / Interval.Seconds(), P99: interval.P99, Max: interval.Max, Delays: delays[i]}
 		end := readings[0].At.Add(time.Duration(i+1) * Interval)
 		for _, f := range readings.Nearest(end).Each {
 			point.RSS += f.RSS
