@@ -68,6 +68,8 @@ func (r Report) part(name string) string {
 		return r.bulkTasks()
 	case "runs":
 		return r.longRuns()
+	case "stalls":
+		return r.stalls()
 	case "logs":
 		return r.logs()
 	}

@@ -14,7 +14,7 @@ import (
 
 // WriteText writes all figures as Markdown.
 func (r Report) WriteText(w io.Writer) error {
-	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns(), r.logs()}
+	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns(), r.stalls(), r.logs()}
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	_, err := io.WriteString(w, strings.Join(parts, "\n"))
 	return err
