@@ -36,7 +36,7 @@ func TestEveryImageOfTheLongRunsIsDrawn(t *testing.T) {
 		t.Fatal(err)
 	}
 	images := regexp.MustCompile(`\]\((long-.+)\)`).FindAllStringSubmatch(string(page), -1)
-	if len(images) != 4 {
+	if len(images) != len(timelinePlots) {
 		t.Fatalf("images %q", images)
 	}
 	for _, image := range images {
