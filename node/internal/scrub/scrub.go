@@ -26,14 +26,15 @@ type Config struct {
 
 // Scrubber reads a store, step by step. Only Hurry and Progress may be called concurrently.
 type Scrubber struct {
-	cfg      Config
-	progress storage.Scrub
-	saved    storage.Scrub
-	savedAt  time.Time
-	cached   int      // bytes read since the last eviction
-	read     uint64   // Stats.SectionsRead when the last eviction was due
-	intact   []uint64 // the chunks that this step has read
-	buffer   []byte
+	cfg       Config
+	progress  storage.Scrub
+	saved     storage.Scrub
+	savedAt   time.Time
+	cached    int       // bytes read since the last eviction
+	read      uint64    // Stats.SectionsRead when the last eviction was due
+	keepUntil time.Time // no eviction before this, because clients have read
+	intact    []uint64  // the chunks that this step has read
+	buffer    []byte
 
 	earlierRepairs uint64       // before the start
 	ended          atomic.Int64 // progress.Ended
@@ -55,6 +56,10 @@ const (
 	partBytes  = 4 << 10   // the least that a part counts
 	evictBytes = 16 << 20
 	saveEvery  = 10 * time.Second
+
+	// readersGoneAfter is how long clients must not have read before the store is evicted. An eviction in
+	// a short pause would send each of their next reads to the disk. A pass adds at most 1.2 GiB to the cache meanwhile.
+	readersGoneAfter = 5 * time.Minute
 )
 
 // New returns a Scrubber that continues where the store's last one stopped.
@@ -152,13 +157,16 @@ func (s *Scrubber) Step() (rest time.Duration, err error) {
 // evictUnlessRead keeps a pass from filling the kernel's cache, unless clients read the store and need that cache.
 // The pass still checks the disk: all that is in the cache was read or written after the pass began.
 func (s *Scrubber) evictUnlessRead() {
-	read := s.cfg.Store.Stats().SectionsRead
-	if read == s.read {
-		s.cfg.Store.Evict()
-	} else {
-		s.cfg.Store.Unmap()
+	now := s.cfg.Now()
+	if read := s.cfg.Store.Stats().SectionsRead; read != s.read {
+		s.read = read
+		s.keepUntil = now.Add(readersGoneAfter)
 	}
-	s.read = read
+	if now.Before(s.keepUntil) {
+		s.cfg.Store.Unmap()
+	} else {
+		s.cfg.Store.Evict()
+	}
 }
 
 // begin begins a pass. What is written after this is left to the next one, so that the pass ends under any load.

@@ -117,28 +117,59 @@ func (e *evictions) Evict(path string) {
 	}
 }
 
+// newReadStore returns a store whose chunk 0 can be read in sections, and whose next chunks each make an eviction due.
+func newReadStore(t *testing.T, chunks uint64) (s *testStore, files *evictions, read func()) {
+	files = &evictions{FS: vfs.NewMem(1)}
+	store, _, err := storage.Open(storage.Options{
+		Dir: "/s", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
+	})
+	ensure.NoError(t, err)
+	store.SetIndexing(true)
+	c := storage.Checkpoint{Covers: store.Covered(), Applied: 1, Head: []byte("head"), ChunkCount: 1 + chunks}
+	c.Chunks = []storage.Chunk{{Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}}
+	for n := range chunks {
+		c.Chunks = append(c.Chunks, storage.Chunk{Number: 1 + n, Data: make([]byte, evictBytes)})
+	}
+	ensure.NoError(t, store.Checkpoint(c))
+	return &testStore{Store: store, now: time.Unix(1000, 0)}, files, func() {
+		if !store.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
+			t.Fatal("the chunk has no sections")
+		}
+	}
+}
+
 func TestReadersKeepTheKernelsCache(t *testing.T) {
 	for reads, want := range map[bool]int{false: 3, true: 1} { // a pass always begins with an eviction
-		files := &evictions{FS: vfs.NewMem(1)}
-		store, _, err := storage.Open(storage.Options{
-			Dir: "/s", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
-		})
-		ensure.NoError(t, err)
-		store.SetIndexing(true)
-		read := func() {
-			if reads && !store.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
-				t.Fatal("the chunk has no sections")
+		s, files, read := newReadStore(t, 0)
+		maybeRead := func() {
+			if reads {
+				read()
 			}
 		}
-		chunks := []storage.Chunk{{Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}, {Number: 1, Data: make([]byte, 32<<20)}}
-		ensure.NoError(t, store.PutChunks(chunks))
-		read()
-		store.EvictDatabase()
-		read()
-		finish(t, (&testStore{Store: store}).scrubber(0))
+		ensure.NoError(t, s.PutChunks([]storage.Chunk{{Number: 1, Data: make([]byte, 32<<20)}}))
+		maybeRead()
+		s.EvictDatabase()
+		maybeRead()
+		finish(t, s.scrubber(0))
 		if files.count != want {
 			t.Errorf("with reads %v: %d evictions, want %d", reads, files.count, want)
 		}
+	}
+}
+
+func TestReadersThatPauseKeepTheKernelsCacheForAWhile(t *testing.T) {
+	s, files, read := newReadStore(t, 3)
+	read()
+	scrubber := s.scrubber(0)
+	step(t, scrubber)
+	begun := files.count
+	s.now = s.now.Add(readersGoneAfter - time.Second)
+	if step(t, scrubber); files.count != begun {
+		t.Error("the store was evicted in a pause of its readers")
+	}
+	s.now = s.now.Add(time.Second)
+	if step(t, scrubber); files.count == begun {
+		t.Error("the store stays in the cache although its readers are gone")
 	}
 }
 
