@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -126,6 +127,25 @@ func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 		}
 		if barriers != 4 {
 			t.Errorf("local reads waited for a barrier")
+		}
+	})
+}
+
+func TestAListThatFitsIntoOnePieceHasItsLengthInTheHeader(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		e := servertest.New()
+		fill(t, e, 20000)
+		f := newTestServer(t, e, Options{})
+		for _, format := range []string{"json", "ndjson"} {
+			// net/http sets the length itself for up to 2 KiB.
+			_, h, body := f.call("GET", "/v1/list?from=10000&limit=1000&format="+format, "")
+			if h.Get("Content-Length") != strconv.Itoa(len(body+"\n")) || len(body) < 4<<10 { // call trims the line's end
+				t.Errorf("%s: %d bytes with the length %q", format, len(body), h.Get("Content-Length"))
+			}
+			_, h, body = f.call("GET", "/v1/list?format="+format, "")
+			if h.Get("Content-Length") != "" || !strings.Contains(body, "19999") {
+				t.Errorf("%s: a long list of %d bytes with the length %q", format, len(body), h.Get("Content-Length"))
+			}
 		}
 	})
 }

@@ -352,6 +352,10 @@ func (x *exchange) sendPiece(from, to uint64, st style) (next uint64, err error)
 	}
 	if next == to {
 		out = append(out, st.tail...)
+		// A response of unknown length ends with a further write to the connection, which wakes the client again.
+		if isFirst := x.code == 0; isFirst {
+			x.w.Header()["Content-Length"] = []string{strconv.Itoa(len(out))}
+		}
 	}
 	return next, x.sendAs(st.contentType, out)
 }
