@@ -132,6 +132,7 @@ func (s *Store) dropFront(after string) error {
 	first := s.front.firstPinned(needed, s.log)
 	s.logFrontMu.Lock() // waits for readers, whose older transactions may refer to these segments
 	s.decided.from = max(s.decided.from, first)
+	s.segments.closeBefore(first)
 	err := s.log.DropBefore(Position{Segment: first})
 	s.logFrontMu.Unlock()
 	if err != nil {

@@ -10,7 +10,6 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/folder/diskread"
-	"paxos/internal/sys/system"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -73,26 +72,11 @@ func (l Log) resolve(dst []byte, b kv.Bucket, key, encoded []byte) ([]byte, erro
 	return dst, nil
 }
 
-// appendPart appends some bytes of the value that an encoded InLog stands for, as far
-// as they are in the log. It does not check them.
-func (l Log) appendPart(dst, encoded []byte, offset, bytes int) ([]byte, error) {
-	var whole, part InLog
-	passed := 0
-	err := whole.decode(encoded, func(r ref) {
-		start := len(whole.Before) + passed
-		passed += r.bytes
-		if from, to := max(offset, start), min(offset+bytes, start+r.bytes); from < to {
-			part.refs = append(part.refs, ref{segment: r.segment, offset: r.offset + int64(from-start), bytes: to - from, partial: true})
-		}
-	})
-	if err != nil || len(part.refs) == 0 {
-		return nil, errNoSection
-	}
-	return l.join(dst, part)
-}
-
 // join appends the complete value to dst. Damage is an ErrCorrupt; other errors do not imply damage.
-func (l Log) join(dst []byte, v InLog) (_ []byte, err error) {
+func (l Log) join(dst []byte, v InLog) ([]byte, error) { return joinWith(l.read, dst, v) }
+
+// joinWith is Log.join with another function in place of Log.read.
+func joinWith(read func(dst []byte, refs []ref) ([]byte, error), dst []byte, v InLog) (_ []byte, err error) {
 	size := len(v.Before) + len(v.After)
 	for _, r := range v.refs {
 		size += r.bytes
@@ -104,41 +88,58 @@ func (l Log) join(dst []byte, v InLog) (_ []byte, err error) {
 		for n < len(refs) && refs[n].segment == refs[0].segment {
 			n++
 		}
-		path := wal.SegmentPath(filepath.Join(l.Dir, LogName), refs[0].segment)
-		if dst, err = l.read(dst, path, refs[:n]); err != nil {
-			return nil, &SegmentError{Path: path, Err: err}
+		if dst, err = read(dst, refs[:n]); err != nil {
+			return nil, err
 		}
 		refs = refs[n:]
 	}
 	return append(dst, v.After...), nil
 }
 
-// read appends the data that refs, all to the segment at path, refer to. It reads neighbors with the
-// gaps between them into the spare capacity of dst, and then closes the gaps.
-func (l Log) read(dst []byte, path string, refs []ref) ([]byte, error) {
-	file, err := l.FS.OpenRead(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, path)
+// read appends the data that refs, all to one segment, refer to. Its error is a SegmentError.
+func (l Log) read(dst []byte, refs []ref) ([]byte, error) {
+	segment, err := l.open(refs[0].segment)
+	if err == nil {
+		defer segment.file.Close()
+		dst, err = segment.read(dst, refs)
 	}
 	if err != nil {
-		return nil, err
+		return nil, &SegmentError{Path: segment.path, Err: err}
 	}
-	defer file.Close()
-	// The kernel would read megabytes ahead for each reader of sections, and a checkpoint's reads would wait behind them.
-	if f, ok := file.(diskread.SystemFile); ok && refs[0].partial {
-		system.DisableReadAhead(f.Fd())
+	return dst, nil
+}
+
+// segmentFile is a segment that is open for reading.
+type segmentFile struct {
+	fs   vfs.FS
+	path string
+	file vfs.File
+}
+
+// open opens a segment. After an error, the result has no file.
+func (l Log) open(segment uint64) (segmentFile, error) {
+	path := wal.SegmentPath(filepath.Join(l.Dir, LogName), segment)
+	file, err := l.FS.OpenRead(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w: %s is missing", ErrCorrupt, path)
 	}
+	return segmentFile{fs: l.FS, path: path, file: file}, err
+}
+
+// read appends the data that refs refer to. It reads neighbors with the gaps
+// between them into the spare capacity of dst, and then closes the gaps.
+func (s segmentFile) read(dst []byte, refs []ref) ([]byte, error) {
 	for len(refs) > 0 {
 		n, from := neighbors(refs), refs[0].offset
 		span := dst[len(dst):][:refs[n-1].end()-from]
-		got, err := diskread.File{FS: l.FS, Path: path, Under: file}.ReadAt(span, from)
+		got, err := diskread.File{FS: s.fs, Path: s.path, Under: s.file}.ReadAt(span, from)
 		if err != nil && err != io.EOF {
-			return nil, fmt.Errorf("read %s at %d: %w", path, from, classify(err))
+			return nil, fmt.Errorf("read %s at %d: %w", s.path, from, classify(err))
 		}
 		for _, r := range refs[:n] {
 			data := span[r.offset-from:][:r.bytes]
 			if r.end() > from+int64(got) || !r.partial && crc.Of(data) != r.sum {
-				return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, path, r.bytes, r.offset)
+				return nil, fmt.Errorf("%w: %s: the %d bytes at %d have a wrong checksum", ErrCorrupt, s.path, r.bytes, r.offset)
 			}
 			dst = append(dst, data...)
 		}

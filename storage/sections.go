@@ -108,9 +108,9 @@ func (s *Store) readSections(at section.Place, use func(section.Section) bool) b
 var errNoSection = errors.New("no such section")
 
 // loadSections copies the stored bytes of sections to a buffer. It checks the index, but not these bytes.
-func (f *storeFiles) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
+func (s *Store) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
 	key := NumberKey(at.Chunk)
-	index, err := f.get(tx, BucketSections, key)
+	index, err := s.get(tx, BucketSections, key)
 	place, ok := section.Index(index).Find(at)
 	if err != nil || !ok {
 		return place, errNoSection
@@ -125,7 +125,7 @@ func (f *storeFiles) loadSections(tx kv.Tx, at section.Place, buffer *section.Bu
 		if err != nil || !inLog {
 			return nil, errNoSection
 		}
-		return f.logReader().appendPart(dst, value, place.Offset, place.Bytes)
+		return s.segments.appendPart(s.logReader(), dst, value, place.Offset, place.Bytes)
 	})
 }
 

@@ -47,6 +47,7 @@ type Store struct {
 	// Each of these types says what guards its fields.
 	votes    votePositions
 	decided  decidedPositions
+	segments openSegments
 	bound    promiseBound
 	counters counters
 	firstErr firstError
@@ -241,6 +242,7 @@ func (s *Store) release() error {
 	if s.db != nil {
 		errs = append(errs, s.db.Close())
 	}
+	s.segments.closeAll() // after the database, which waits for the reads
 	if s.lock != nil {
 		errs = append(errs, s.lock.Close())
 	}

@@ -276,6 +276,7 @@ func Within(wanted int) int {
 }
 
 func within(wanted int, files uint64) int {
+	files -= uint64(system.OptionalFiles(files))
 	if files >= uint64(wanted)+reservedFiles+excessConnections {
 		return wanted
 	}
