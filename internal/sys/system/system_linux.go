@@ -118,6 +118,9 @@ func DisableReadAhead(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_RA
 // EnableReadAhead undoes DisableReadAhead.
 func EnableReadAhead(fd uintptr) { _ = unix.Fadvise(int(fd), 0, 0, unix.FADV_NORMAL) }
 
+// DropCached drops the first bytes of a file from the kernel's cache, as far as they are on the disk.
+func DropCached(fd uintptr, length int64) { _ = unix.Fadvise(int(fd), 0, length, unix.FADV_DONTNEED) }
+
 // StartWriting lets the kernel begin to write a part of a file to the disk. It makes
 // nothing durable, and does not wait, so the next sync still reports a failed write.
 func StartWriting(fd uintptr, offset, length int64) {

@@ -48,5 +48,8 @@ func DisableReadAhead(fd uintptr) {}
 // EnableReadAhead does nothing on this system.
 func EnableReadAhead(fd uintptr) {}
 
+// DropCached does nothing on this system.
+func DropCached(fd uintptr, length int64) {}
+
 // StartWriting does nothing on this system.
 func StartWriting(fd uintptr, offset, length int64) {}

@@ -134,6 +134,9 @@ type readBack struct {
 	buffer []byte
 }
 
+// writingBytes is the end of the file that the kernel is probably still writing to the disk.
+const writingBytes = 32 << 20
+
 func (w *readBack) Write(b []byte) (int, error) {
 	if n, err := w.file.Write(b); err != nil {
 		return n, err
@@ -145,6 +148,10 @@ func (w *readBack) Write(b []byte) (int, error) {
 		return 0, fmt.Errorf("read the backup back: %w", err)
 	}
 	w.offset += int64(len(b))
+	// The file would displace the stores of this machine from the kernel's cache, and new memory costs more than reused memory.
+	if written := w.offset - writingBytes; written > 0 {
+		system.DropCached(w.file.Fd(), written)
+	}
 	return w.to.Write(w.buffer)
 }
 
