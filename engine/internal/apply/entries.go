@@ -22,9 +22,15 @@ func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error
 	r.applying.Lock()
 	defer r.applying.Unlock()
 	for e := range list.WithParts(first, block) {
-		err := node.ErrStopped
-		if ctx.Err() == nil {
-			err = r.applyEntry(e)
+		var err error
+		switch {
+		case ctx.Err() != nil:
+			err = node.ErrStopped
+		case e.Part:
+			err = r.applyPart(e)
+		default: // the usual case. It avoids the copies of the entry, which take longer than the rest.
+			r.incomplete.AddCommand(len(e.Payload))
+			r.applyCommand(e.Index, e.Payload)
 		}
 		if err != nil {
 			r.flush() // their entries are counted, and must not be read again
@@ -43,13 +49,9 @@ func (r *Reader) applyAll(ctx context.Context, first uint64, block []byte) error
 	return nil
 }
 
-// applyEntry applies the command that is complete with an entry, or adds it to the batch.
-func (r *Reader) applyEntry(e list.Entry) error {
+// applyPart applies a note or a part of a large command. A command that is complete with it may be added to the batch.
+func (r *Reader) applyPart(e list.Entry) error {
 	command, fenced, valid := r.notes.Unfence(e)
-	if !e.Part { // the usual case: neither a note nor a part of a large command
-		command = e.Payload
-		valid = true
-	}
 	if valid {
 		r.incomplete.Add(e)
 		r.applyCommand(e.Index, command)

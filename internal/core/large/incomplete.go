@@ -24,16 +24,12 @@ type data struct {
 
 // Add adds the next entry of the list.
 func (c *Incomplete) Add(e list.Entry) {
-	if !e.Part && c.None() { // the usual case
-		c.read += Cost(e)
-		c.none = c.read
+	if !e.Part {
+		c.AddCommand(len(e.Payload))
 		return
 	}
 	until := c.read + c.Reach
-	c.read += Cost(e)
-	for len(c.data) > 0 && c.data[0].until < c.read {
-		c.data = c.data[1:]
-	}
+	c.advance(Cost(e))
 	if isKind(e, kindData) {
 		c.data = append(c.data, data{e.Index, until})
 	} else if used := Indexes(e); len(used) > 0 {
@@ -44,6 +40,22 @@ func (c *Incomplete) Add(e list.Entry) {
 	}
 	if len(c.data) == 0 {
 		c.none = c.read
+	}
+}
+
+// AddCommand is Add for an entry of so many bytes that is not a part.
+func (c *Incomplete) AddCommand(bytes int) {
+	c.advance(costOfBytes(bytes))
+	if c.None() {
+		c.none = c.read
+	}
+}
+
+// advance counts an entry, and forgets the data that it makes void.
+func (c *Incomplete) advance(cost uint64) {
+	c.read += cost
+	for len(c.data) > 0 && c.data[0].until < c.read {
+		c.data = c.data[1:]
 	}
 }
 

@@ -89,8 +89,11 @@ func Cost(e list.Entry) uint64 {
 	if e.Part && (len(e.Payload) == 0 || e.Payload[0] <= protocol.FragmentKind) {
 		return protocol.MaxPayload
 	}
-	return uint64(len(e.Payload)) + entryCost
+	return costOfBytes(len(e.Payload))
 }
+
+// costOfBytes is the Cost of an entry that counts with its size.
+func costOfBytes(bytes int) uint64 { return uint64(bytes) + entryCost }
 
 // NewCache returns a source for a reader that calls Join or Value for one entry after another. Without it, each call
 // decodes a whole chunk. It holds at least two, because many commands may cross the end of a chunk together.
