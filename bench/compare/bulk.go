@@ -3,6 +3,7 @@ package compare
 import (
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"paxos/bench/measure"
@@ -83,14 +84,25 @@ func (b bulkRound) run(ctx context.Context) error {
 	if b.system.Kind != system.Ours {
 		return b.catchUp(ctx, r)
 	}
-	if err := b.backUpAndRestore(ctx, r); err != nil {
-		return err
-	}
-	if err := b.catchUp(ctx, r); err != nil {
+	if err := b.backUpAndCatchUp(ctx, r); err != nil {
 		return err
 	}
 	r.Close()
 	return b.importList(ctx)
+}
+
+// backUpAndCatchUp runs backUpAndRestore and catchUp. The files of the first stay until the second has ended,
+// because their removal can stall the machine; see system.Running.WipeFollower.
+func (b bulkRound) backUpAndCatchUp(ctx context.Context, r *system.Running) error {
+	dir, err := os.MkdirTemp(b.Host.Dir, "backup-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	if err := b.backUpAndRestore(ctx, r, dir); err != nil {
+		return err
+	}
+	return b.catchUp(ctx, r)
 }
 
 const (

@@ -21,15 +21,14 @@ import (
 // blockBytes is the size of the writes to a file.
 const blockBytes = 1 << 20
 
-// backUpAndRestore times a backup of the list servers, a copy of its file, and a restore.
-func (b bulkRound) backUpAndRestore(ctx context.Context, r *system.Running) error {
-	dir, err := os.MkdirTemp(b.Host.Dir, "backup-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+// backUpAndRestore times a backup of the list servers, a copy of its file, and a restore, all in dir.
+func (b bulkRound) backUpAndRestore(ctx context.Context, r *system.Running, dir string) error {
 	backup := filepath.Join(dir, "list.backup")
 	if err := b.besideAppends(ctx, r, Backup, func() error { return b.paxos(ctx, nil, "backup", r.ClusterFile, backup) }); err != nil {
+		return err
+	}
+	// The backup leaves its file out of the kernel's cache, which must not slow down the yardstick.
+	if err := readInto(io.Discard, backup); err != nil {
 		return err
 	}
 	if err := b.timed(Copy, func() error { return copyFile(backup, filepath.Join(dir, "copy")) }); err != nil {
@@ -95,16 +94,19 @@ func (l List) writeLines(w io.Writer) error {
 
 // copyFile does what `dd bs=1M conv=fsync` does.
 func copyFile(from, to string) error {
-	in, err := os.Open(from)
+	return writeSynced(to, func(out io.Writer) error { return readInto(out, from) })
+}
+
+// readInto writes a file to out.
+func readInto(out io.Writer, path string) error {
+	in, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer in.Close()
-	return writeSynced(to, func(out io.Writer) error {
-		// The wrappers prevent copy_file_range, with which a file system may share the blocks and write nothing.
-		_, err := io.CopyBuffer(struct{ io.Writer }{out}, struct{ io.Reader }{in}, make([]byte, blockBytes))
-		return err
-	})
+	// The wrappers prevent copy_file_range, with which a file system may share the blocks and write nothing.
+	_, err = io.CopyBuffer(struct{ io.Writer }{out}, struct{ io.Reader }{in}, make([]byte, blockBytes))
+	return err
 }
 
 // writeSynced creates a file, with one fsync at the end.

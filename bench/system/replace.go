@@ -17,7 +17,7 @@ import (
 // pollEvery is the time between two questions to a cluster that replaces a member.
 const pollEvery = 50 * time.Millisecond
 
-// lossTime passes before a peer's lost server is replaced, and does not count. JetStream may first have to
+// lossTime passes before a lost server is replaced, and does not count. JetStream may first have to
 // elect a leader for its metadata, and etcd changes no member until the others have been connected for 5 s.
 const lossTime = 10 * time.Second
 
@@ -37,10 +37,11 @@ func (r *Running) WipeFollower(ctx context.Context) (server int, err error) {
 		return 0, err
 	}
 	r.Replicas[server-1].Kill()
-	if r.Kind != Ours {
-		time.Sleep(lossTime)
-	}
-	return server, os.RemoveAll(r.members.store(server))
+	// The removal comes before the pause. A virtual machine may return the memory of the cached files
+	// to its hypervisor in the next seconds, and then stands still again and again.
+	err = os.RemoveAll(r.members.store(server))
+	time.Sleep(lossTime)
+	return server, err
 }
 
 // Replace starts an empty server in the place of a wiped one, and waits until it has caught up.
