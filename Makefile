@@ -92,7 +92,7 @@ compare-readers: ## measure readers and crowds beside NATS and etcd, and rewrite
 compare-bulk: ## measure catching up beside NATS and etcd, and backup, restore and import, and rewrite the page; needs 20 GB of disk space
 	cd bench && go run . bulk --congestion reno --out ../docs/comparison/bulk.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-long: ## measure the list servers at full load over minutes, and rewrite the page; needs 45 GB of disk space
+compare-long: ## measure the list servers at full load over minutes, and rewrite the page; needs up to 120 GB of disk space
 	cd bench && go run . long --congestion reno --out ../docs/comparison/long.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-wal: ## measure package wal beside raft-wal, tidwall/wal, etcd's WAL and a plain file, and rewrite the page

@@ -23,7 +23,7 @@ func newLong() *cobra.Command {
 Each of the two runs has a fresh cluster on one host, and keeps 1,024 writes of 1,024
 bytes in flight through the Go client. Rate, latency, memory, disk space and the
 delays of the machine itself are recorded every second. Without a policy, the three
-servers can write 15 GB a minute. A run fails if less than 2 GiB are free, and its
+servers can write 40 GB a minute. A run fails if less than 2 GiB are free, and its
 data is removed when it ends.`,
 		Example: "  go run . long --duration 30s --retain-mb 100 --plots plots",
 		Args:    cobra.NoArgs,

@@ -14,18 +14,18 @@ import (
 
 // longRuns returns a row for each long run.
 func (r Report) longRuns() string {
-	t := newTable("run", "first third: writes/s", "last third: writes/s", "slowest second: writes/s",
-		"p99 of the median second, ms", "longest write, ms", "peak anonymous memory, MiB", "peak disk space, GB")
+	t := newTable("run", "seconds", "first third: writes/s", "last third: writes/s", "slowest second: writes/s",
+		"p99 of the median second, ms", "peak anonymous memory, MiB", "peak disk space, GB")
 	for _, run := range r.Timelines {
 		rates := pointFigures(run, perSecond)
 		third := max(len(rates)/3, 1)
 		t.row(
 			run.String(),
+			fmt.Sprint(len(rates)),
 			number(mean(rates[:third])),
 			number(mean(rates[len(rates)-third:])),
 			number(slices.Min(rates)),
 			number(middle(pointFigures(run, p99Milliseconds))),
-			milliseconds(run.Max),
 			number(slices.Max(pointFigures(run, anonymousMiB))),
 			number(slices.Max(pointFigures(run, diskGB))),
 		)

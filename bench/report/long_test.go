@@ -23,7 +23,7 @@ func longExample() Report {
 
 func TestALongRunComparesItsEndWithItsBeginning(t *testing.T) {
 	got := rows(longExample().longRuns())
-	if want := "| a policy of 1,000 MB | 800 | 200 | 10 | 2 | 1,000 | 5 | 9 |"; len(got) != 1 || got[0] != want {
+	if want := "| a policy of 1,000 MB | 6 | 800 | 200 | 10 | 2 | 5 | 9 |"; len(got) != 1 || got[0] != want {
 		t.Errorf("rows %q, want %q", got, want)
 	}
 }
