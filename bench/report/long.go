@@ -46,7 +46,7 @@ func (r Report) stalls() string {
 			continue
 		}
 		write := run.Points[last].Max
-		t.row(run.String(), cause(write, d), milliseconds(write), fmt.Sprint(last+1), milliseconds(d.Withheld), milliseconds(d.Late), milliseconds(d.Sync))
+		t.row(run.String(), cause(write, d, r.CPUs), milliseconds(write), fmt.Sprint(last+1), milliseconds(d.Withheld), milliseconds(d.Late), milliseconds(d.Sync))
 	}
 	return t.String()
 }
@@ -67,9 +67,9 @@ func delaysDuring(run compare.Timeline, last int) (d measure.Delays) {
 
 // cause names the first delay that covers at least half of a write's time.
 // The order matters: withheld time also makes the timer late, and a pause also slows a sync.
-func cause(write time.Duration, d measure.Delays) string {
+func cause(write time.Duration, d measure.Delays, cpus int) string {
 	switch {
-	case 2*d.Withheld >= write:
+	case 2*d.Withheld >= time.Duration(cpus)*write: // it is the sum of all processors
 		return "the hypervisor"
 	case 2*d.Late >= write:
 		return "a pause of the machine"

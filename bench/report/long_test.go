@@ -52,12 +52,12 @@ const ms = time.Millisecond
 
 func TestTheCauseIsTheFirstDelayThatCoversHalfOfTheWrite(t *testing.T) {
 	for want, d := range map[string]measure.Delays{
-		"the hypervisor":         {Withheld: 400 * ms, Late: 800 * ms, Sync: 800 * ms},
-		"a pause of the machine": {Withheld: 399 * ms, Late: 400 * ms, Sync: 800 * ms},
-		"the disk":               {Withheld: 399 * ms, Late: 399 * ms, Sync: 400 * ms},
-		"the servers":            {Withheld: 399 * ms, Late: 399 * ms, Sync: 399 * ms},
+		"the hypervisor":         {Withheld: 800 * ms, Late: 800 * ms, Sync: 800 * ms},
+		"a pause of the machine": {Withheld: 799 * ms, Late: 400 * ms, Sync: 800 * ms},
+		"the disk":               {Withheld: 799 * ms, Late: 399 * ms, Sync: 400 * ms},
+		"the servers":            {Withheld: 799 * ms, Late: 399 * ms, Sync: 399 * ms},
 	} {
-		if got := cause(800*ms, d); got != want {
+		if got := cause(800*ms, d, 2); got != want {
 			t.Errorf("%+v: %q, want %q", d, got, want)
 		}
 	}
@@ -75,7 +75,7 @@ func TestAStallIsComparedWithTheSecondsThatItSpannedAndWithTheUsualWithheldTime(
 	run.Points[2].Sync = 700 * ms
 	run.Points[3].Withheld += 20 * ms
 	run.Points[4].Withheld += 10 * ms
-	got := rows(Report{Timelines: []compare.Timeline{run}}.stalls())
+	got := rows(Report{CPUs: 2, Timelines: []compare.Timeline{run}}.stalls())
 	if want := "| no policy | the disk | 1,200 | 5 | 30 | 1 | 700 |"; len(got) != 1 || got[0] != want {
 		t.Errorf("rows %q, want %q", got, want)
 	}
