@@ -7,7 +7,7 @@ import (
 	"paxos/internal/sys/system"
 )
 
-// keptFiles has a place for each segment that the stores of the process may keep open, together.
+// keptFiles is a semaphore that limits the open segments of all stores in the process.
 var keptFiles = newKeptFiles()
 
 func newKeptFiles() chan struct{} {
@@ -42,7 +42,7 @@ func (o *openSegments) appendPart(log Log, dst, encoded []byte, offset, bytes in
 	return joinWith(func(dst []byte, refs []ref) ([]byte, error) { return o.read(log, dst, refs) }, dst, part)
 }
 
-// read is like Log.read.
+// read is like Log.read, but its error is not a SegmentError.
 func (o *openSegments) read(log Log, dst []byte, refs []ref) (_ []byte, err error) {
 	number := refs[0].segment
 	o.mu.Lock()

@@ -242,7 +242,7 @@ func (s *Store) release() error {
 	if s.db != nil {
 		errs = append(errs, s.db.Close())
 	}
-	s.segments.closeAll() // after the database, which waits for the reads
+	s.segments.closeAll()
 	if s.lock != nil {
 		errs = append(errs, s.lock.Close())
 	}

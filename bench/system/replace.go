@@ -38,7 +38,7 @@ func (r *Running) WipeFollower(ctx context.Context) (server int, err error) {
 	}
 	r.Replicas[server-1].Kill()
 	// The removal comes before the pause. A virtual machine may return the memory of the cached files
-	// to its hypervisor in the next seconds, and then stands still again and again.
+	// to its hypervisor in the next seconds, and then stalls repeatedly.
 	err = os.RemoveAll(r.members.store(server))
 	time.Sleep(lossTime)
 	return server, err

@@ -5,7 +5,7 @@ package system
 func OptionalFiles(limit uint64) int {
 	const (
 		optional   = 256
-		leastLimit = 16384 // LimitNOFILE in the units of the packages
+		leastLimit = 16384 // LimitNOFILE in packaging/common.service
 	)
 	if limit < leastLimit {
 		return 0

@@ -57,7 +57,7 @@ const (
 	evictBytes = 16 << 20
 	saveEvery  = 10 * time.Second
 
-	// readersGoneAfter is how long clients must not have read before the store is evicted. An eviction in
+	// readersGoneAfter is how long a pass does not evict the store after it has noticed reads. An eviction in
 	// a short pause would send each of their next reads to the disk. A pass adds at most 1.2 GiB to the cache meanwhile.
 	readersGoneAfter = 5 * time.Minute
 )

@@ -134,7 +134,7 @@ type readBack struct {
 	buffer []byte
 }
 
-// writingBytes is the end of the file that the kernel is probably still writing to the disk.
+// writingBytes is how many bytes at the end of the file the kernel is probably still writing to the disk.
 const writingBytes = 32 << 20
 
 func (w *readBack) Write(b []byte) (int, error) {
