@@ -179,6 +179,22 @@ func TestDataCountsAsLongAsItCanBeUsed(t *testing.T) {
 	}
 }
 
+func TestPlainCommandsCountOnlyWhileACommandIsIncomplete(t *testing.T) {
+	r := newReplica(t)
+	plain := Cost(r.add([]byte("small"), false))
+	if got := r.all.Since(); got != 0 {
+		t.Errorf("without an incomplete command: %d, want 0", got)
+	}
+	r.store([]byte("late"), 4, 2)
+	if got, want := r.all.Since(), protocol.MaxPayload+2*plain; got != want {
+		t.Errorf("after its data and two commands: %d, want %d", got, want)
+	}
+	r.all.AddCommand(Reach)
+	if !r.all.None() || r.all.Since() != 0 {
+		t.Errorf("after a command that makes the data void: %+v", r.all)
+	}
+}
+
 // A machine with its own database starts in the middle of the list.
 func TestTheCountIsFoundAgain(t *testing.T) {
 	r := newReplica(t)
