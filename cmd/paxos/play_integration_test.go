@@ -3,9 +3,6 @@
 package main
 
 import (
-	"bufio"
-	"context"
-	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -46,21 +43,19 @@ func playExports(t *testing.T) {
 	}
 }
 
+// playServes gives play a process of its own. A signal to that of the tests could arrive after play
+// has returned, and would then end them all.
 func playServes(t *testing.T) {
-	ctx, stop := context.WithCancel(context.Background())
-	defer stop()
-	lines, out := io.Pipe()
-	done := make(chan int)
-	go func() {
-		done <- run(ctx, []string{"play", "--no-browser"}, strings.NewReader(""), out, io.Discard)
-		out.Close()
-	}()
-	address, err := bufio.NewReader(lines).ReadString('\n')
-	ok(t, err)
+	defer cli.OnHangup(func() {})() // a child would inherit that this test runs under nohup
+	dir := t.TempDir()
+	out := filepath.Join(dir, "stdout")
+	p := programTo(t, dir, out, "play", "--no-browser")
+	p.until("the address", func() bool { return strings.HasSuffix(readFile(t, out), "\n") })
+	address := readFile(t, out)
 	if !strings.HasPrefix(address, "http://127.0.0.1:") {
 		t.Fatalf("the address is %q", address)
 	}
-	ok(t, syscall.Kill(os.Getpid(), syscall.SIGHUP)) // as when the terminal closes
+	ok(t, p.cmd.Process.Signal(syscall.SIGHUP)) // as when the terminal closes
 	for path, want := range map[string]int{"": http.StatusOK, "paxos.wasm.js": http.StatusOK, "paxos.go": http.StatusNotFound} {
 		r, err := http.Get(strings.TrimSpace(address) + path)
 		ok(t, err)
@@ -69,8 +64,5 @@ func playServes(t *testing.T) {
 			t.Errorf("GET /%s: %s", path, r.Status)
 		}
 	}
-	stop()
-	if code := <-done; code != cli.ExitOK {
-		t.Errorf("exit code %d", code)
-	}
+	p.stopCleanly()
 }
