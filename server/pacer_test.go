@@ -219,14 +219,20 @@ func TestAReaderThatWaitsForTheDiskKeepsNoNewValuesInMemory(t *testing.T) {
 			return nil
 		}))
 		f := newTestServer(t, nil, Options{Engine: e})
-		ended := make(chan struct{})
+		ended := make(chan error, 1)
 		go func() {
-			defer close(ended)
-			if answer, err := f.client.Get("http://" + f.addr + path); err == nil {
+			answer, err := f.client.Get("http://" + f.addr + path)
+			if err == nil {
+				<-e.resume // a watch sends its headers first, and reads nothing for a client that has left
 				answer.Body.Close()
 			}
+			ended <- err
 		}()
-		<-e.waits
+		select {
+		case <-e.waits:
+		case <-time.After(patience):
+			t.Fatalf("%s reads no chunk", path)
+		}
 		grow()
 		grow()
 		runtime.GC()
@@ -234,7 +240,7 @@ func TestAReaderThatWaitsForTheDiskKeepsNoNewValuesInMemory(t *testing.T) {
 			t.Errorf("%s keeps a value in memory that a checkpoint has released", path)
 		}
 		close(e.resume)
-		<-ended
+		must(t, <-ended)
 	}
 }
 
