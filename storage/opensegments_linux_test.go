@@ -87,6 +87,16 @@ func TestASegmentIsOpenedAgainAfterAFailedRead(t *testing.T) {
 	w.wantOpen(t, "afterwards", 2)
 }
 
+// Two concurrent reads can both find that their segment is not open.
+func TestASegmentThatTwoReadsOpenStaysOpenOnce(t *testing.T) {
+	w := withOpenSegments(t, 8)
+	for range 2 {
+		_, err := w.store.segments.openAndRead(w.store.logReader(), make([]byte, 0, 1), []ref{{segment: 1, bytes: 1, partial: true}})
+		must(t, err)
+	}
+	w.wantOpen(t, "after both reads", 1)
+}
+
 func TestDamageIsFoundInASegmentThatIsOpen(t *testing.T) {
 	w := withOpenSegments(t, 8)
 	w.wantReadable(t, "at first", 0, 1, 2)
