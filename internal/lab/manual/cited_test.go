@@ -2,37 +2,62 @@ package manual
 
 import (
 	"io/fs"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"paxos/internal/lab/testutil/doctest"
 )
 
-// releasedPaths are the pages that the messages, help texts and alerts of releases 0.1 to 0.3 cite, with the sections that they name.
-// A short page at each path leads to the text.
-var releasedPaths = map[string][]string{
-	"engine.md":     {"Images", "Large commands"},
-	"http-api.md":   nil,
-	"maelstrom.md":  nil,
-	"metrics.md":    nil,
-	"operations.md": nil,
-	"recovery.md":   {"Wiped stores", "A host's journal"},
-	"retention.md":  nil,
-	"simulator.md":  nil,
-	"torture.md":    nil,
+// releasedPaths are the pages and sections that the messages, help texts and alerts of releases 0.1 to 0.3 cite,
+// each with its place in the manual, relative to docs.
+var releasedPaths = map[string]string{
+	"docs/engine.md":                     "library/engine.md",
+	"docs/engine.md, Images":             "reference/engine.md#images",
+	"docs/engine.md, Large commands":     "reference/engine.md#large-commands",
+	"docs/http-api.md":                   "reference/http-api.md",
+	"docs/maelstrom.md":                  "internals/maelstrom.md",
+	"docs/metrics.md":                    "reference/metrics.md",
+	"docs/operations.md":                 "servers/operations.md",
+	"docs/recovery.md":                   "reference/recovery.md",
+	"docs/recovery.md, A host's journal": "reference/recovery.md#a-hosts-journal",
+	"docs/recovery.md, Wiped stores":     "reference/recovery.md#wiped-stores",
+	"docs/retention.md":                  "servers/retention.md",
+	"docs/simulator.md":                  "internals/simulator.md",
+	"docs/torture.md":                    "internals/torture.md",
 }
 
-// TestEveryLinkLeadsSomewhere checks the targets.
+// oldPathsPage has the table that leads from releasedPaths to the text. No other page may cite them.
+const oldPathsPage = "docs/reference/upgrade-old.md"
+
+// oldPathRow matches a row of that table: the old path, and the text and target of the link to the new one.
+var oldPathRow = regexp.MustCompile("(?m)^\\| `(docs/[^`]+)` \\| \\[([^]]+)\\]\\(([^)]+)\\)")
+
 func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
-	for name, sections := range releasedPaths {
-		text := read(t, "docs/"+name)
-		for _, link := range append([]string{"/" + name}, sections...) {
-			if !strings.Contains(text, link+"](") {
-				t.Errorf("docs/%s has no link for %s", name, link)
-			}
+	all, page := pages(t), &doctest.Page{Path: oldPathsPage}
+	missing := maps.Clone(releasedPaths)
+	for _, m := range oldPathRow.FindAllStringSubmatch(read(t, oldPathsPage), -1) {
+		old, text, target := m[1], m[2], m[3]
+		want, ok := missing[old]
+		if !ok {
+			t.Errorf("%s: the row for %q is a duplicate, or is not in releasedPaths", oldPathsPage, old)
+			continue
 		}
+		delete(missing, old)
+		if text != want || path.Join(path.Dir(oldPathsPage), target) != "docs/"+want {
+			t.Errorf("%s: the row for %q has [%s](%s), want a link to %s", oldPathsPage, old, text, target, want)
+		}
+		if err := doctest.CheckLink(root(t), all, page, doctest.Link{Target: target}); err != nil {
+			t.Errorf("the row for %q: %v", old, err)
+		}
+	}
+	for old := range missing {
+		t.Errorf("%s has no row for %q", oldPathsPage, old)
 	}
 }
 
@@ -40,15 +65,19 @@ func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
 // After a word and a slash, "docs/" belongs to the address of another site.
 var cited = regexp.MustCompile(`(?:[^\w/]|\.\./)docs/([a-z/-]+\.md)(?:, "?([A-Z][\w' -]+)[)".])?`)
 
-// Messages, help texts and comments must cite pages and sections that exist, and not those that only forward.
+// Messages, help texts and comments must cite pages and sections that exist.
 func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
 	found := 0
 	for _, file := range sourceFiles(t) {
-		for _, m := range cited.FindAllStringSubmatch(read(t, file), -1) {
+		text := read(t, file)
+		if file == oldPathsPage {
+			text = oldPathRow.ReplaceAllString(text, "")
+		}
+		for _, m := range cited.FindAllStringSubmatch(text, -1) {
 			found++
 			name, section := m[1], m[2]
 			page, err := os.ReadFile(filepath.Join(root(t), "docs", name))
-			if _, forwards := releasedPaths[name]; err != nil || forwards {
+			if err != nil {
 				t.Errorf("%s cites docs/%s, which has moved or does not exist", file, name)
 			} else if section != "" && !strings.Contains(string(page), "# "+section+"\n") {
 				t.Errorf("%s cites the section %q, which docs/%s does not have", file, section, name)

@@ -51,7 +51,7 @@ func TestEveryPageIsInTheIndex(t *testing.T) {
 	}
 	for _, p := range pages(t) {
 		name, inManual := strings.CutPrefix(p.Path, "docs/")
-		if _, forwards := releasedPaths[name]; !inManual || forwards || path.Base(name) == "README.md" {
+		if !inManual || path.Base(name) == "README.md" {
 			continue
 		}
 		switch rows := listed[name]; {
