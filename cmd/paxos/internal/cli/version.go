@@ -3,12 +3,18 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"runtime"
 	"runtime/debug"
-	"strings"
 
 	"github.com/spf13/cobra"
 )
+
+// sourceRelease is the release that this source will be. Raise it after each release.
+const sourceRelease = "0.7-dev"
+
+// pseudoVersion matches the version that Go makes up for a commit without a tag, and captures the commit.
+var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})(\+|$)`)
 
 // NewVersion returns the command "version".
 func NewVersion() *cobra.Command {
@@ -25,25 +31,27 @@ func NewVersion() *cobra.Command {
 	}
 }
 
-// ProgramVersion returns the version with the details of the build. linked is the version
-// that the linker gave the program. If it is empty, the build information is used.
+// ProgramVersion returns the release with the details of the build. The release is linked, which
+// the linker gave the program, or else the tag of the module, or else sourceRelease.
 func ProgramVersion(linked string) string {
 	info, _ := debug.ReadBuildInfo()
-	return strings.TrimPrefix(versionLine(linked, info), "paxos ")
+	return versionLine(linked, cmp.Or(info, &debug.BuildInfo{}))
 }
 
-func versionLine(version string, info *debug.BuildInfo) string {
-	var commit, dirty string
-	if info != nil {
-		version = cmp.Or(version, info.Main.Version)
-		for _, s := range info.Settings {
-			switch {
-			case s.Key == "vcs.revision":
-				commit = ", commit " + s.Value[:min(12, len(s.Value))]
-			case s.Key == "vcs.modified" && s.Value == "true":
-				dirty = " with changes"
-			}
+func versionLine(linked string, info *debug.BuildInfo) string {
+	var tag, commit, dirty string
+	if pseudo := pseudoVersion.FindStringSubmatch(info.Main.Version); pseudo != nil {
+		commit = ", commit " + pseudo[1] // 'go install' of a commit records it nowhere else
+	} else if info.Main.Version != "(devel)" {
+		tag = info.Main.Version
+	}
+	for _, s := range info.Settings {
+		switch {
+		case s.Key == "vcs.revision":
+			commit = ", commit " + s.Value[:min(12, len(s.Value))]
+		case s.Key == "vcs.modified" && s.Value == "true":
+			dirty = " with changes"
 		}
 	}
-	return fmt.Sprintf("paxos %s (%s %s/%s%s%s)", cmp.Or(version, "(devel)"), runtime.Version(), runtime.GOOS, runtime.GOARCH, commit, dirty)
+	return fmt.Sprintf("%s (%s %s/%s%s%s)", cmp.Or(linked, tag, sourceRelease), runtime.Version(), runtime.GOOS, runtime.GOARCH, commit, dirty)
 }

@@ -1,30 +1,43 @@
 package cli
 
 import (
+	"fmt"
+	"os"
+	"runtime"
 	"runtime/debug"
 	"strings"
 	"testing"
 )
 
-func TestTheVersionNamesTheCommit(t *testing.T) {
-	info := &debug.BuildInfo{
-		Main:     debug.Module{Version: "v0.0.0-2026"},
-		Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.modified", Value: "true"}},
-	}
+func TestTheVersionNamesTheReleaseAndTheCommit(t *testing.T) {
+	checkout := []debug.BuildSetting{{Key: "vcs.revision", Value: "0123456789abcdef"}, {Key: "vcs.modified", Value: "true"}}
 	for _, c := range []struct {
-		version string
-		info    *debug.BuildInfo
-		want    []string
+		linked, module  string
+		settings        []debug.BuildSetting
+		release, commit string
 	}{
-		{"v1.2.3", info, []string{"paxos v1.2.3 (", ", commit 0123456789ab with changes)"}},
-		{"", info, []string{"paxos v0.0.0-2026 ("}},
-		{"", nil, []string{"paxos (devel) (go1."}},
+		{"", "", nil, sourceRelease, ""},
+		{"", "(devel)", nil, sourceRelease, ""},
+		{"", "v0.0.0-20270105120000-0123456789ab+dirty", checkout, sourceRelease, ", commit 0123456789ab with changes"},
+		{"", "v0.6.1-0.20270105120000-ba9876543210", nil, sourceRelease, ", commit ba9876543210"},
+		{"", "v0.7.0-rc.1.0.20270105120000-ba9876543210", nil, sourceRelease, ", commit ba9876543210"},
+		{"", "v0.7.0", nil, "v0.7.0", ""},
+		{"", "v0.7.0-rc.1", checkout[:1], "v0.7.0-rc.1", ", commit 0123456789ab"},
+		{"v1.2.3", "v0.7.0", checkout, "v1.2.3", ", commit 0123456789ab with changes"},
 	} {
-		line := versionLine(c.version, c.info)
-		for _, want := range c.want {
-			if !strings.Contains(line, want) {
-				t.Errorf("%q lacks %q", line, want)
-			}
+		got := versionLine(c.linked, &debug.BuildInfo{Main: debug.Module{Version: c.module}, Settings: c.settings})
+		if want := fmt.Sprintf("%s (%s %s/%s%s)", c.release, runtime.Version(), runtime.GOOS, runtime.GOARCH, c.commit); got != want {
+			t.Errorf("linked %q, module %q: got %q, want %q", c.linked, c.module, got, want)
 		}
+	}
+}
+
+func TestTheSourceIsTheReleaseThatTheManualAnnounces(t *testing.T) {
+	page, err := os.ReadFile("../../../../docs/reference/upgrade.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if row := "\n| " + strings.TrimSuffix(sourceRelease, "-dev") + " | this source"; !strings.Contains(string(page), row) {
+		t.Errorf("the table of releases in upgrade.md lacks %q: add the row, or raise sourceRelease", row)
 	}
 }
