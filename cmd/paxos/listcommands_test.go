@@ -53,12 +53,13 @@ func TestTheStatusIsThatOfAllServers(t *testing.T) {
 	s := serve(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
 	ok(t, s.Wait(s.ctx, "all to have caught up", func() bool { return s.Ready(s.ctx, 1) && s.Ready(s.ctx, 2) && s.Ready(s.ctx, 3) }))
+	release := strings.Fields(given(t, "", "version"))[1]
 	// Busy servers may answer late, and busy leaders may change,
 	// so the status is requested until it is as expected.
 	s.tells("", func(table string) bool {
 		lines := strings.Split(strings.TrimSpace(table), "\n")
-		return len(lines) == 6 && lines[4] == "Healthy voters: 3 of 3; 1 more may fail." && strings.HasPrefix(lines[0], "ID ") && strings.HasPrefix(lines[5], "The features in use need version 1 ") &&
-			strings.Count(table, " 3\n") == 3 && strings.Count(table, "follower") == 2 && strings.Count(table, "leader ") == 1
+		return len(lines) == 5 && lines[4] == "Healthy voters: 3 of 3; 1 more may fail." && strings.HasPrefix(lines[0], "ID ") && strings.HasSuffix(lines[0], " RELEASE") &&
+			strings.Count(table, " "+release+"\n") == 3 && strings.Count(table, "follower") == 2 && strings.Count(table, "leader ") == 1
 	})
 	s.Process(3).Kill()
 	leader := 0

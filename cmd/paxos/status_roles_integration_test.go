@@ -68,10 +68,10 @@ func onBothNetworks(t *testing.T, test func(r roleCluster)) {
 func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
 	t.Parallel()
 	onBothNetworks(t, func(r roleCluster) {
-		const silence = "VERSION 1 unknown no - - .* leader: none .* no acceptor answers"
+		const silence = "LAG 1 unknown no - - .* leader: none .* no acceptor answers"
 		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2")
 		r.start(protocol.RoleAcceptor, 1)
-		r.watchUntil("VERSION 1 voter yes 0 0 3 2 voter no - - - 3 voter no - - - leader: none")
+		r.watchUntil("LAG 1 voter yes 0 0 2 voter no - - 3 voter no - - leader: none")
 		second := r.start(protocol.RoleAcceptor, 2)
 		r.watchUntil("2 voter yes 0 0 .* leader: none")
 		r.start(protocol.RoleProposer, 1)
@@ -90,7 +90,7 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 	onBothNetworks(t, func(r roleCluster) {
 		ok(r.t, r.StartAll(1, 0))
 		r.changed("add", "4")
-		r.watchUntil("4 joining no - - - leader: proposer 1 Healthy voters: 3 of 3; 1 more may fail. The features in use need version 1 [^.]*.$")
+		r.watchUntil("4 joining no - - leader: proposer 1 Healthy voters: 3 of 3; 1 more may fail.$")
 		_, err := r.Start(protocol.RoleAcceptor, 4, "--join")
 		ok(r.t, err)
 		r.settled(1, 2, 3, 4)
@@ -98,10 +98,10 @@ func TestStatusFindsAnAcceptorThatHasReplacedAllOthers(t *testing.T) {
 			r.changed("remove", fmt.Sprint(id), "--force")
 			r.Process(protocol.RoleAcceptor, id).Kill()
 		}
-		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: proposer 1 Healthy voters: 1 of 1; 0 more may fail. The features in use need version 1 [^.]*\.$`)
+		r.watchUntil(`LAG 4 voter yes \S+ 0 leader: proposer 1 Healthy voters: 1 of 1; 0 more may fail\.$`)
 		r.statusIs(cli.ExitOK, "leader: proposer 1", "--timeout", "180") // no answer is missing
 		r.Process(protocol.RoleProposer, 1).Kill()
-		r.watchUntil(`VERSION 4 voter yes \S+ 0 3 leader: none`)
+		r.watchUntil(`LAG 4 voter yes \S+ 0 leader: none`)
 	})
 }
 
@@ -113,7 +113,7 @@ func TestStatusWatchesRolesUntilItIsStopped(t *testing.T) {
 	p.until("a leader", func() bool { return strings.Contains(readFile(t, out), "leader: proposer 1") })
 	r.Process(protocol.RoleProposer, 1).Kill()
 	p.until("no leader", func() bool {
-		return strings.HasSuffix(readFile(t, out), "leader: none\nThe features in use need version 1 or later.\n\n")
+		return strings.HasSuffix(readFile(t, out), "leader: none\n\n")
 	})
 	p.stopCleanly()
 }

@@ -183,7 +183,7 @@ function showStatus(s) {
   else state(s.full ? 'bad' : 'good', `Server ${s.leader} leads, and ${reached} of ${voters.length} voters are connected.`);
 
   document.title = `${s.address} – Paxos list`;
-  show('self', `server ${s.id}, ${s.address}, version ${s.version.split(' ')[0]}, up for ${duration(s.uptime_ms)}`);
+  show('self', `server ${s.id}, ${s.address}, release ${s.version.split(' ')[0]}, up for ${duration(s.uptime_ms)}`);
   show('length', number.format(s.length));
   show('first', number.format(s.first));
   $('front').hidden = !s.first;
@@ -224,7 +224,7 @@ function showStatus(s) {
 function showRetention(policy) {
   const limits = [
     policy.max_bytes && bytes(policy.max_bytes),
-    policy.max_entries && `${number.format(policy.max_entries)} entries`,
+    policy.max_entries && `${number.format(policy.max_entries)} ${policy.max_entries === 1 ? 'entry' : 'entries'}`,
     policy.max_age_seconds && `an age of ${duration(1000 * policy.max_age_seconds)}`,
   ].filter(Boolean);
   $('retention').hidden = !limits.length;

@@ -207,13 +207,14 @@ func (s *Status) WriteText(out io.Writer) error {
 		}
 	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ACCEPTOR\tROLE\tANSWERS\tAPPLIED\tLAG\tVERSION")
+	versions := cli.Versions{Cluster: s.ClusterVersion, Members: s.Versions}
+	fmt.Fprintln(t, "ACCEPTOR\tROLE\tANSWERS\tAPPLIED\tLAG"+versions.Heading())
 	for _, a := range s.Acceptors {
 		progress := "no\t-\t-"
 		if a.Applied != nil {
 			progress = fmt.Sprintf("yes\t%s\t%s", terminal.Number(uint64(*a.Applied)), terminal.Number(uint64(furthest-*a.Applied)))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", a.ID, a.Role, progress, cli.VersionCell(s.Versions, a.ID))
+		fmt.Fprintf(t, "%s\t%s\t%s%s\n", a.ID, a.Role, progress, versions.Cell(a.ID))
 	}
 	leader := "none"
 	if s.Leader != 0 {
@@ -237,6 +238,6 @@ func (s *Status) WriteText(out io.Writer) error {
 			fmt.Fprintf(t, "Acceptor %s: %s.\n", a.ID, cmp.Or(a.Condition.Problem(), fmt.Sprintf("condition %q", a.Condition)))
 		}
 	}
-	fmt.Fprint(t, cli.VersionLines(protocol.RoleAcceptor, s.ClusterVersion, s.Versions))
+	fmt.Fprint(t, versions.Lines(protocol.RoleAcceptor))
 	return t.Flush()
 }

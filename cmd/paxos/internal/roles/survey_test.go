@@ -33,7 +33,7 @@ no majority: no answer from 1 of 2 voters; start them`: {
 			ClusterVersion: 2,
 			Versions:       []node.MemberVersion{{ID: 2, Version: 1, TooOld: true}},
 		},
-		`3         unknown  no       -        -      -
+		`3         unknown  no       -        -
 leader: none
 the members could not be read in time; raise --timeout
 no leader answers`: {Followers: answers},

@@ -39,9 +39,10 @@ func NewStatus() *cobra.Command {
 With the cluster FILE of list servers, or the HOST:PORT of any one of them, it prints one
 line per server, with its role, the leader that it follows, the last applied instance, the lag
 (LAG, in instances behind the most advanced server), the size of its store, when the scrubber
-last read all of it, and how many damaged parts were repaired. Lines below the table report
-the first index and the retention of a trimmed list, whose disk is nearly full, what a damaged
-server waits for and, in a cluster with a witness, that only one full server is up to date.
+last read all of it, how many damaged parts were repaired, and its release. Lines below the
+table report the first index and the retention of a trimmed list, whose disk is nearly full,
+what a damaged server waits for and, in a cluster with a witness, that only one full server is
+up to date.
 
 The first line below the table states how many voters are healthy, and how many more may fail
 without stopping the cluster. A server that cannot do its part, for example because its disk
@@ -71,11 +72,12 @@ With --json it then prints
 An acceptor that does not answer has "error" in place of "applied". The leader is 0 if there
 is none.
 
-In both tables, VERSION is the version of the member's release. The lines below name the
-version that the features in use need (the cluster version, 1 in a new cluster), the members
-that are too old to catch up, and those with --hold-version. In JSON these are
-"cluster_version":1 and "versions":[{"id":1,"version":3,"hold":1,"too_old":false}].
-List servers report versions only if at least one of them runs version 3 or later.`,
+A member's version numbers the features that its release knows. The cluster version is the one
+that the features in use need, 1 in a new cluster. If it exceeds 1, the members' versions differ
+or a member has --hold-version, both tables get the column VERSION, and lines below name the
+cluster version, the members that are too old to catch up, and those with a hold. JSON always has
+"cluster_version":1 and "versions":[{"id":1,"version":3,"hold":1,"too_old":false}], if at least
+one list server runs version 3 or later.`,
 		Example: `  paxos status servers
   paxos status 127.0.0.1:5001 --watch
   paxos status servers --json

@@ -26,9 +26,10 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 		}
 	}
 	t := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS\tVERSION")
+	versions := cli.Versions{Cluster: v.ClusterVersion, Members: v.Versions}
+	fmt.Fprintln(t, "ID\tADDRESS\tROLE\tLEADER\tAPPLIED\tLAG\tLENGTH\tDISK\tUPTIME\tSCRUBBED\tREPAIRS\tRELEASE"+versions.Heading())
 	for _, s := range v.Servers {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID), cli.VersionCell(v.Versions, s.ID)))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", idOr(s.ID, "-"), s.Address, s.columns(furthest, v.low(s.ID), versions))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -43,7 +44,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	if v.leaderStatus().Changing {
 		fmt.Fprintln(&warnings, cli.ChangingText)
 	}
-	warnings.WriteString(cli.VersionLines(protocol.RoleServer, v.ClusterVersion, v.Versions))
+	warnings.WriteString(versions.Lines(protocol.RoleServer))
 	warnings.WriteString(v.front())
 	warnings.WriteString(v.fullDisks())
 	disks := v.voterDisks()
@@ -147,16 +148,21 @@ func (v *ClusterView) front() string {
 }
 
 // columns returns the cells after ID and ADDRESS.
-func (s *ServerView) columns(furthest protocol.Instance, low bool, version string) string {
+func (s *ServerView) columns(furthest protocol.Instance, low bool, versions cli.Versions) string {
 	if s.Status == nil {
 		// tabwriter ends a column at a line without a cell for it.
-		return "-\t-\t-\t-\t-\t-\t-\t-\t-\tno answer: " + s.Error
+		cells := "-\t-\t-\t-\t-\t-\t-\t-\t-\t"
+		if versions.Shown() {
+			cells += "-\t"
+		}
+		return cells + "no answer: " + s.Error
 	}
 	st := s.Status
+	release, _, _ := strings.Cut(st.Version, " ") // without the details of the build
 	return fmt.Sprintf("%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s",
 		roleOf(st, low), idOr(st.Leader, "none"), terminal.Number(uint64(st.Applied)), terminal.Number(uint64(furthest-min(furthest, st.Applied))),
 		terminal.Number(st.Length), cli.BytesText(st.LogBytes+st.DatabaseBytes), st.Uptime().Truncate(time.Second),
-		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs), version)
+		ago(st.Integrity.ScrubbedAt), terminal.Number(st.Integrity.Repairs), cmp.Or(release, "-")+versions.Cell(s.ID))
 }
 
 // ago formats how long ago something happened, if it has.

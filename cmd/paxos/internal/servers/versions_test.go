@@ -28,3 +28,36 @@ func TestTheStatusMergesTheVersionsThatTheServersReport(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStatusShowsReleasesAlwaysAndVersionsOnlyIfTheyMatter(t *testing.T) {
+	type versions = []listclient.MemberVersion
+	const without = "REPAIRS RELEASE 1 a follower none 0 0 0 0 B 0s never 0 0.7-dev 2 b follower none 0 0 0 0 B 0s never 0 - 3 c - - - - - - - - - no answer: down"
+	for name, c := range map[string]struct {
+		cluster int
+		members versions
+		shown   bool
+	}{
+		"unknown":        {0, nil, false},
+		"a new cluster":  {1, versions{{ID: 1, Version: 3}, {ID: 2, Version: 3}}, false},
+		"a feature used": {2, versions{{ID: 1, Version: 3}, {ID: 2, Version: 3}}, true},
+		"members differ": {1, versions{{ID: 1, Version: 3}, {ID: 2, Version: 2}}, true},
+		"a hold":         {1, versions{{ID: 1, Version: 3}, {ID: 2, Version: 3, Hold: 1}}, true},
+	} {
+		v := ClusterView{ClusterVersion: c.cluster, Versions: c.members, Servers: []ServerView{
+			{ID: 1, Address: "a", Status: &listclient.Status{Version: "0.7-dev (go1.26 linux/amd64, commit 0123456789ab)"}},
+			{ID: 2, Address: "b", Status: &listclient.Status{}},
+			{ID: 3, Address: "c", Error: "down"},
+		}}
+		var out strings.Builder
+		ok(t, v.WriteText(&out))
+		text := strings.Join(strings.Fields(out.String()), " ")
+		if !c.shown && !strings.HasSuffix(text, without) {
+			t.Errorf("%s: want the end %q:\n%s", name, without, &out)
+		}
+		for _, part := range []string{"RELEASE VERSION 1 ", " 0.7-dev 3 2 b ", "c - - - - - - - - - - no answer", "The features in use need version"} {
+			if c.shown && !strings.Contains(text, part) {
+				t.Errorf("%s: no %q in\n%s", name, part, &out)
+			}
+		}
+	}
+}
