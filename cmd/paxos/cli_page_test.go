@@ -43,8 +43,7 @@ func commandLinePage() string {
 		}
 		p.print("- **%s**: %s\n", list.Title, strings.Join(links, ", "))
 	}
-	p.print("- [Common flags](#common-flags), [exit codes](troubleshooting.md#exit-codes)\n")
-	p.print("\n%s\n", markdown(strings.SplitN(root.Long, "\n\n", 3)[2]))
+	p.print("- [Common flags](#common-flags), [exit codes](troubleshooting.md#exit-codes)\n\n")
 	for _, list := range lists {
 		p.print("## %s\n\n", list.Title)
 		for _, c := range list.Commands {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,6 +16,12 @@ func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
 		{"aceptor", "did you mean 'paxos acceptor'?"},
 		{"aceptor --id 1", "did you mean 'paxos acceptor'?"},
 		{"verify data", "did you mean 'paxos inspect verify'?"},
+		{"tail servers", "'paxos list FILE --last 10 --follow' prints the last values"},
+		{"tail -f servers", "'paxos list FILE --last 10 --follow'"},
+		{"dump", "'paxos export' prints the list, and 'paxos inspect wal'"},
+		{"snapshot save backup.db", "'paxos backup' saves the list"},
+		{"Compact", "'paxos retention' and 'paxos trim' bound the list by deleting"},
+		{"inspect tail", "did you mean 'paxos inspect wal'?"},
 		{"member servers", "the commands are: add, list,"},
 		{"status servers --jsno", "did you mean '--json'?"},
 		{"acceptor -config=x", "did you mean '--config'?"},
@@ -38,6 +45,17 @@ func TestEveryMistypedCommandGetsASuggestion(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, cmd := range allCommands(newRoot())[1:] {
 		wrongUsage(t, [][2]string{{strings.TrimPrefix(cmd.CommandPath(), "paxos ") + "q", "'" + cmd.CommandPath() + "'"}})
+	}
+}
+
+func TestTheFirstScreenOfHelpNamesEveryCommand(t *testing.T) {
+	const screen = 24
+	lines := strings.Split(given(t, "", "--help"), "\n")[:screen]
+	words := strings.Fields(strings.ReplaceAll(strings.Join(lines, " "), ",", " "))
+	for _, cmd := range newRoot().Commands() {
+		if cmd.IsAvailableCommand() && !slices.Contains(words, cmd.Name()) {
+			t.Errorf("the first %d lines lack %q", screen, cmd.Name())
+		}
 	}
 }
 

@@ -82,29 +82,19 @@ func (a app) newRoot() *cobra.Command {
 
 It replicates a list of values. A value is decided once a majority has it on disk, so any
 process may crash and restart. List servers offer the list over HTTP. The multicast roles
-deliver it over UDP: clients submit values, and every learner prints them in the same order.
+deliver it over UDP: clients submit values, and every learner prints them in the same order.`,
+		Example: `  # a complete cluster on this host
+  paxos demo
 
-'paxos demo' runs a complete cluster on this host. 'paxos server' and 'paxos start-servers'
-run list servers; 'append', 'list', 'status', 'leader' and 'member' send requests to them.
-These commands read a cluster file; those that send requests also take HOST:PORT or a URL
-in its place. The multicast roles communicate through the groups in a config file.
-
-Wherever a command takes a file, "-" is standard input or output, and "./-" a file of
-that name. Folders, journals, and the token and certificates of 'start-servers' need real
-names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
-
-Numbers are decimal, even with leading zeros: 0100 is one hundred. A flag with one
-number of BYTES or SECONDS also takes a unit, as in 32MiB or 500ms.
-
-Wherever a command takes --json, it also takes --output json and -o json.`,
-		Example: `  paxos demo
-  paxos acceptor --id 1 --config paxos.conf --init
-  paxos learner --id 1 --config paxos.conf --init > values
-  seq 1000 | paxos client --id 1 --config paxos.conf
-
+  # list servers, which a cluster file names
   printf 'localhost:%d\n' 5001 5002 5003 > servers
   paxos start-servers servers
-  paxos append servers 7`,
+  paxos append servers 7
+
+  # multicast roles, which communicate through the groups in a config file
+  paxos acceptor --id 1 --config paxos.conf --init
+  paxos learner --id 1 --config paxos.conf --init --out values
+  seq 1000 | paxos client --id 1 --config paxos.conf`,
 		Annotations: cli.ExitsTo(cli.ExitTrimmed).
 			With(cli.ExitPanic, "bug in the program (a Go panic, SIGABRT); the stacks are on stderr"),
 		Args:          cobra.NoArgs,

@@ -16,6 +16,7 @@ const helpWidth = 100
 // WriteUsage writes what --help shows below the description of a command.
 func WriteUsage(out io.Writer, cmd *cobra.Command) {
 	fmt.Fprintf(out, "Usage:\n  %s\n", strings.Join(UsageLines(cmd), "\n  "))
+	writeTable(out, "Commands", overview(cmd))
 	if cmd.HasExample() {
 		fmt.Fprintf(out, "\nExamples:\n%s\n", cmd.Example)
 	}
@@ -38,6 +39,18 @@ func WriteUsage(out io.Writer, cmd *cobra.Command) {
 	if cmd.HasHelpSubCommands() {
 		fmt.Fprintf(out, "'%s help TOPIC' shows a help topic.\n", cmd.CommandPath())
 	}
+}
+
+// overview returns a row of names for each group of subcommands. Unlike the tables that describe them, it fits on the first screen.
+func overview(cmd *cobra.Command) (rows [][2]string) {
+	for _, list := range Subcommands(cmd)[:len(cmd.Groups())] {
+		var names []string
+		for _, c := range list.Commands {
+			names = append(names, c.Name())
+		}
+		rows = append(rows, [2]string{list.Title, strings.Join(names, ", ")})
+	}
+	return rows
 }
 
 // UsageLines returns the ways to call a command.

@@ -79,6 +79,20 @@ runs from another folder of this host, and a client while only other users run t
 to join that cluster on purpose, name a config file with its groups.`,
 		},
 		{
+			Use:   "conventions",
+			Short: "How all commands read files and numbers, and print JSON",
+			Long: `How all commands read files and numbers, and print JSON.
+
+Wherever a command takes a file, "-" is standard input or output, and "./-" a file of
+that name. Folders, journals, and the token and certificates of 'start-servers' need real
+names. Text files are UTF-8, or UTF-16 with a byte-order mark, with any line ends.
+
+Numbers are decimal, even with leading zeros: 0100 is one hundred. A flag with one
+number of BYTES or SECONDS also takes a unit, as in 32MiB or 500ms.
+
+Wherever a command takes --json, it also takes --output json and -o json.`,
+		},
+		{
 			Use:   "environment",
 			Short: "Environment variables",
 			Long: `Environment variables.

@@ -37,9 +37,21 @@ func ExplainArguments(cmd *cobra.Command) {
 	}
 }
 
+// foreignCommands are hints for the names that other systems give their commands. A similar
+// spelling would mislead: the closest name to "tail" is "trim", which deletes values.
+var foreignCommands = map[string]string{
+	"tail":     "'paxos list FILE --last 10 --follow' prints the last values, and then new ones",
+	"dump":     "'paxos export' prints the list, and 'paxos inspect wal' the records of a log",
+	"snapshot": "'paxos backup' saves the list to a file; members take their own snapshots without being asked",
+	"compact":  "the log is compacted without being asked; 'paxos retention' and 'paxos trim' bound the list by deleting its oldest values",
+}
+
 // unknownCommand returns the error for a word that is not a subcommand of cmd. It suggests
 // subcommands with a similar name, and commands of that name one level further down.
 func unknownCommand(cmd *cobra.Command, word string) error {
+	if hint, known := foreignCommands[strings.ToLower(word)]; known && !cmd.HasParent() {
+		return fmt.Errorf("unknown command %q; %s", word, hint)
+	}
 	var names, nested []string
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() {

@@ -54,12 +54,12 @@ With --follow=false, exit code 0 means that the output has all values that were 
 before the start. If no leader confirms the end of the list within 3 s, or a signal stops the
 learner, it exits with 1 after the values that it has.`,
 		Example: `  # first start: --init creates the store
-  paxos learner --id 1 --config paxos.conf --init > values
+  paxos learner --id 1 --config paxos.conf --init
 
   # print all values decided so far, and exit
   paxos learner --id 1 --config paxos.conf --follow=false
 
-  # continue a file across restarts
+  # write to a file, which each start continues
   paxos learner --id 1 --config paxos.conf --out values
 
   # start with value 1,000,001
