@@ -38,6 +38,25 @@ func TestRealProcessesUnderLoss(t *testing.T) {
 	}
 }
 
+func TestLossNeedsNoRoot(t *testing.T) {
+	const nobody = "65534"
+	needs.Root(t) // to become another user
+	needs.Namespaces(t, "unshare", "ip", "iptables", "setpriv")
+	p := newRealWorkspace(t)
+	p.run("cp", binary(t), "built")
+	p.env = append(p.env, "PAXOS_BIN="+filepath.Join(p.dir, "built"), "PATH=/usr/bin:/bin") // a user's PATH lacks iptables
+	p.run("chown", "-R", nobody, filepath.Dir(p.dir))
+	out := p.run("setpriv", "--reuid", nobody, "--regid", nobody, "--clear-groups", "outer/run_loss.sh", "../project", "200")
+	if !strings.Contains(out, "losing 10 %") {
+		t.Errorf("the run reports no loss:\n%s", out)
+	}
+	p.run(filepath.Join(p.dir, "outer/check_all.sh"))
+	// A folder under the id 0 would lock root, and all other users, out of the harness.
+	if runs, _ := filepath.Glob(filepath.Join(p.tmp, "paxos-*")); len(runs) != 1 || !strings.Contains(runs[0], "paxos-"+nobody+"@") {
+		t.Errorf("the folders of runs are %q, want only that of user %s", runs, nobody)
+	}
+}
+
 func TestRealProcessesWithoutMulticast(t *testing.T) {
 	needs.Namespaces(t, "unshare", "ip", "iptables")
 	conf, err := os.ReadFile("unicast.conf")

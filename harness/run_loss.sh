@@ -7,8 +7,9 @@
 #
 #   HARNESS_RUN=run_kill.sh run_loss.sh PROJECT COUNT PERCENT leader
 #
-# This script needs root, ip, iptables and unshare. It adds a firewall rule in a separate network
+# This script needs ip, iptables and unshare. It adds a firewall rule in a separate network
 # namespace, which disappears at the end of the run. The firewall of the machine is not changed.
+# A user other than root gets the right to do so from a user namespace.
 usage_of_rest='[PERCENT]' help_of_rest=$'  PERCENT  of the datagrams that are lost, a whole number (10)\n'
 . "$(dirname -- "${BASH_SOURCE[0]}")/steps.sh"
 
@@ -17,12 +18,18 @@ percent=${3:-10}
 ((percent <= 100)) || die "cannot lose $percent percent"
 
 enter_namespace() {
-    local tool
-    ((EUID == 0)) || die "needs root, to make a network namespace and a firewall rule in it"
+    local tool namespaces=(--net)
+    PATH=$PATH:/usr/sbin:/sbin # where iptables is, which only root has in its PATH
     for tool in ip iptables unshare; do
         type -P "$tool" >/dev/null || die "needs the program $tool (Debian: apt-get install iproute2 iptables util-linux)"
     done
-    HARNESS_OUTER_NET=$(readlink /proc/self/ns/net) exec unshare --net -- "$0" "$@"
+    if ((EUID != 0)); then
+        # Not -r, which does the same under the id 0: the roles would use root's folder in /tmp.
+        namespaces+=(--map-current-user --keep-caps)
+        unshare "${namespaces[@]}" -- true || die "cannot make a network namespace without root on this system: run this script with sudo"
+        export XTABLES_LOCKFILE=/dev/null # iptables-legacy locks a file of root's, which a private firewall does not need
+    fi
+    HARNESS_OUTER_NET=$(readlink /proc/self/ns/net) exec unshare "${namespaces[@]}" -- "$0" "$@"
 }
 
 [[ -n ${HARNESS_OUTER_NET-} ]] || enter_namespace "$@"
