@@ -30,7 +30,9 @@ judge() {
 for file in "${learned[@]:1}"; do
     cmp -- "${learned[0]}" "$file" 2>&1
 done >"$work/different"
-judge "all ${#learned[@]} learners printed the same values in the same order" "$work/different"
+claim="all ${#learned[@]} learners printed the same values in the same order"
+((${#learned[@]} > 1)) || claim="there is only one learner, so no orders can differ"
+judge "$claim" "$work/different"
 
 sort -- "${sent[@]}" >"$work/sent"
 for file in "${learned[@]}"; do
@@ -39,7 +41,10 @@ for file in "${learned[@]}"; do
     comm -23 "$work/sent" "$work/learned" | sed "s|\$| not in ${file##*/}|" >>"$work/missing"
 done
 judge "nothing was learned that no client sent" "$work/unknown"
-judge "all $(wc -l <"$work/sent") values that were sent were learned" "$work/missing"
+count=$(wc -l <"$work/sent")
+claim="all $count values that were sent were learned"
+((count != 1)) || claim="the value that was sent was learned"
+judge "$claim" "$work/missing"
 
 # A restarted learner prints the list from the start, so its output must begin
 # with that of the killed process.

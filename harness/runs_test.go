@@ -80,7 +80,7 @@ func TestTheJudgeFindsWhatIsWrong(t *testing.T) {
 		{"a value learned twice", "1\n2\n", "1\n2\n1\n", "1\n2\n1\n", "", "no client sent"},
 		{"a lost value", "1\n2\n", "1\n", "1\n", "", "were learned"},
 		{"a lost value that another one equals", "1\n1\n", "1\n", "1\n", "", "were learned"},
-		{"nothing learned", "1\n", "", "", "", "were learned"},
+		{"nothing learned", "1\n", "", "", "", "the value that was sent was learned"},
 		{"another list after a restart", "1\n2\n", "1\n2\n", "1\n2\n", "2\n", "same list again"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -168,6 +168,9 @@ kill_role() {
 
 is_running() { kill -0 "${pid_of[$1]}" 2>/dev/null; }
 
+# values COUNT prints "1 value" or "COUNT values".
+values() { if (($1 == 1)); then echo "1 value"; else echo "$1 values"; fi; }
+
 # pause SECONDS
 pause() { [[ $1 == 0 ]] || sleep "$1"; }
 
@@ -268,7 +271,7 @@ check_nothing_learned() {
     local learned
     learned=$(lines "$out"/learn+([0-9]))
     if ((learned > 0)); then
-        fail "$learned values were learned without a majority of acceptors"
+        fail "$(values "$learned") learned without a majority of acceptors"
     else
         say "OK    nothing was learned without a majority of acceptors"
     fi
@@ -344,7 +347,7 @@ report() {
         time=$(stat -c %.6Y -- "$file")
         time=${time/[.,]/}
         [[ -s $file && $time -gt $last ]] && last=$time
-        say "${file##*/}: $(lines "$file") values"
+        say "${file##*/}: $(values "$(lines "$file")")"
     done
     ((last > 0)) && [[ -n ${clients_began-} ]] &&
         printf 'last value printed %d ms after the clients were started\n' $(((last - clients_began) / 1000))

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -118,7 +119,7 @@ func (r *replay) find(index uint64) (i protocol.Instance, matched *origin, err e
 		return 0, nil, fmt.Errorf("%w: value %d was %w; the first retained index is %d", ErrNoInstance, index, list.ErrTrimmed, first)
 	}
 	if index >= r.list.Values() {
-		return 0, nil, fmt.Errorf("%w: these stores prove only that the list has %d values, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, r.list.Values(), r.list.Applied())
+		return 0, nil, fmt.Errorf("%w: these stores prove only that the list has %s, after instance %s; name the stores of a majority, or a lower index", ErrNoInstance, terminal.Count(r.list.Values(), "value", "values"), r.list.Applied())
 	}
 	if err := r.restart(func(f *Folder) bool { return f.State().List.Values() <= index }); err != nil {
 		return 0, nil, err

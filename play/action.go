@@ -60,11 +60,11 @@ var actions = map[string]func(p *Play, a Action) (kind, text string, err error){
 		return "heal", connected, p.links(p.stage.Heal)
 	},
 	"slowdisk": func(p *Play, a Action) (string, string, error) {
-		return "slow", fmt.Sprintf("The disk of server %d takes %d times as long as usual.", a.Server, a.Factor), p.stage.SlowDisk(a.Server, a.Factor)
+		return "slow", fmt.Sprintf("The disk of server %d takes %s.", a.Server, howLong(a.Factor)), p.stage.SlowDisk(a.Server, a.Factor)
 	},
 	"slowlink": func(p *Play, a Action) (string, string, error) {
 		slow := func(from, to protocol.NodeID) error { return p.stage.SlowLink(from, to, a.Factor) }
-		return "slow", fmt.Sprintf("Messages between servers %d and %d take %d times as long as usual.", a.From, a.To, a.Factor), p.bothWays(a, slow)
+		return "slow", fmt.Sprintf("Messages between servers %d and %d take %s.", a.From, a.To, howLong(a.Factor)), p.bothWays(a, slow)
 	},
 	"drop": func(p *Play, a Action) (string, string, error) {
 		return "cut", fmt.Sprintf("The %s is lost.", p.story.flying[a.Message]), p.stage.Drop(a.Message)
@@ -199,3 +199,11 @@ func (p *Play) partition(a Action) (kind, text string, err error) {
 }
 
 const connected = "All servers are connected again."
+
+// howLong describes a time that is factor times the usual one.
+func howLong(factor int) string {
+	if factor == 1 {
+		return "the usual time"
+	}
+	return fmt.Sprintf("%d times as long as usual", factor)
+}

@@ -121,3 +121,15 @@ func TestAPausedLeaderDoesNotCount(t *testing.T) {
 		t.Errorf("the run ends with %q", last.Text)
 	}
 }
+
+func TestAFactorOfOneIsTheUsualTime(t *testing.T) {
+	p, _, err := Open(Setup{Seed: 1, Servers: 3})
+	must(t, err)
+	for factor, want := range map[int]string{1: "takes the usual time.", 10: "takes 10 times as long as usual."} {
+		frames, err := p.Act(Action{Do: "slowdisk", Server: 1, Factor: factor})
+		must(t, err)
+		if got := frames[len(frames)-1].Text; !strings.HasSuffix(got, want) {
+			t.Errorf("factor %d: %q, want the end %q", factor, got, want)
+		}
+	}
+}

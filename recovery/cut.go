@@ -34,12 +34,12 @@ func describeLog(p *Plan, l Log) (damaged bool) {
 }
 
 func describeCounts(c Counts) string {
-	text := fmt.Sprintf("%d records in total", c.Records)
+	text := fmt.Sprintf("%s in total", terminal.Count(c.Records, "record", "records"))
 	if c.Promises > 0 {
-		text += fmt.Sprintf(", %d promises", c.Promises)
+		text += fmt.Sprintf(", %s", terminal.Count(c.Promises, "promise", "promises"))
 	}
 	if c.Votes > 0 {
-		text += fmt.Sprintf(", %d votes for instances %s to %s", c.Votes, c.First, c.Last)
+		text += fmt.Sprintf(", %s for instances %s to %s", terminal.Count(c.Votes, "vote", "votes"), c.First, c.Last)
 	}
 	return text
 }

@@ -9,6 +9,7 @@ import (
 	"paxos/internal/base/crc"
 	"paxos/internal/base/founded"
 	"paxos/internal/sys/input"
+	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -139,8 +140,8 @@ func (m *Import) appendPart(ctx context.Context, batch []value.Value) error {
 	case errors.Is(err, listclient.ErrForgotten), errors.Is(err, listclient.ErrTrimmed): // an earlier run appended them
 	case errors.Is(err, listclient.ErrExpired):
 		return fmt.Errorf("session of this import expired after too many other sessions were used: "+
-			"%d values were appended, with the last known one at index %d; the outcome of the next values is unknown (%w). "+
-			"To continue, %s", j.Done, j.Last, err, importTheRest)
+			"%s appended, with the last known one at index %d; the outcome of the next values is unknown (%w). "+
+			"To continue, %s", terminal.Count(j.Done, "value was", "values were"), j.Last, err, importTheRest)
 	case err != nil:
 		return fmt.Errorf("append values %d to %d: %w; run the command again to continue", j.Done+1, end, err)
 	default:

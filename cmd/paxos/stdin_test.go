@@ -94,7 +94,7 @@ func TestAMinusIsStandardInputOrOutput(t *testing.T) {
 
 	// Backups.
 	code, made, stderr := call(t, "", "backup", s.File(), "-")
-	if code != cli.ExitOK || !strings.Contains(stderr, "standard output: valid; 1 values") {
+	if code != cli.ExitOK || !strings.Contains(stderr, "standard output: valid; 1 value ") {
 		t.Errorf("backup to stdout: exit code %d, %s", code, stderr)
 	}
 	var read store.BackupReport

@@ -36,7 +36,7 @@ func TestAHistoryFromAnywhereIsChecked(t *testing.T) {
 		code           int
 		stdout, stderr string
 	}{
-		{"good", cli.ExitOK, "All checks passed. 1 operations: 1 ok", ""},
+		{"good", cli.ExitOK, "All checks passed. 1 operation: 1 ok", ""},
 		{"-", cli.ExitOK, "All checks passed", ""},
 		{"stale", cli.ExitFailed, "3      1        -     0.003000 s  0.004000 s  read       [] (empty)\n", "not linearizable"},
 		{"good stale unknown", cli.ExitFailed, "stale\nA check failed", "not linearizable"},

@@ -79,7 +79,7 @@ func (l *lane) send(ahead int, written func()) *Error {
 		return err
 	}
 	if !l.answer.parse(body) || len(l.answer.Indexes) != len(l.batch.commands) {
-		return l.sender.reject(fmt.Sprintf("to an append of %d values: %.100q", len(l.batch.commands), body))
+		return l.sender.reject(fmt.Sprintf("to an append of length %d: %.100q", len(l.batch.commands), body))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func (c *Client) appendIn(ctx context.Context, body appendBody) ([]uint64, *Erro
 	}
 	appended := appendAnswer{Indexes: make([]uint64, 0, len(body.Values))}
 	if !appended.parse(answer) || len(appended.Indexes) != len(body.Values) {
-		return nil, badAnswer("", fmt.Sprintf("to an append of %d values: %.100q", len(body.Values), answer))
+		return nil, badAnswer("", fmt.Sprintf("to an append of length %d: %.100q", len(body.Values), answer))
 	}
 	return appended.Indexes, nil
 }

@@ -69,7 +69,7 @@ func (r *reader) entry(ctx context.Context, index uint64) (value.Value, Freshnes
 	defer r.spare.Put(q)
 	if index >= q.count { // the response has null for it, which is also a value
 		return value.Value{}, q.fresh, &Error{Code: codeNotFound, Outcome: NotDone,
-			Message: fmt.Sprintf("the list has %d entries, none at %d", q.count, index)}
+			Message: fmt.Sprintf("the list has a length of %d, and no entry at %d", q.count, index)}
 	}
 	v, err := value.Parse(string(q.raw))
 	if err != nil {

@@ -23,7 +23,7 @@ func (r *GrowthReport) WriteText(w io.Writer) error {
 		fmt.Fprintf(w, "The list retains at most %.1f MiB.\n", mib(int64(most)))
 	}
 	if most := r.Retention.MaxEntries; most > 0 {
-		fmt.Fprintf(w, "The list retains at most %s values.\n", terminal.Number(most))
+		fmt.Fprintf(w, "The list retains at most %s.\n", terminal.Count(most, "value", "values"))
 	}
 	if r.MemoryLimit > 0 {
 		fmt.Fprintf(w, "Each process has a memory limit of %.1f MiB (RLIMIT_DATA).\n", mib(int64(r.MemoryLimit)))

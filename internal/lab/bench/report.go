@@ -14,7 +14,7 @@ import (
 func (r *Report) WriteText(w io.Writer) error {
 	where := "load inside the leader's process"
 	if r.Clients > 0 {
-		where = fmt.Sprintf("load from %d client processes", r.Clients)
+		where = fmt.Sprintf("load from %s", terminal.Count(r.Clients, "client process", "client processes"))
 	}
 	fmt.Fprintf(w, "3 acceptors, 1 proposer, 1 learner, durable, on loopback; %s\n", where)
 	fmt.Fprintf(w, "%g s for each line after %s of warm-up, median of %d; %s\n\n", r.Seconds, warmup, r.Rounds, r.Started.Format("2006-01-02 15:04"))

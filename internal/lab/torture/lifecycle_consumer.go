@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
 
@@ -58,7 +59,7 @@ func (l *lifecycle) checkConsumer(ctx context.Context, c *consumer) error {
 		case last.count <= len(l.list):
 			return errors.New("a consumer gets no new value")
 		case !strings.HasPrefix(last.cursor, fmt.Sprint(last.count-1, "@")) || !strings.HasSuffix(last.cursor, l.era):
-			return fmt.Errorf("%w: after %d values of founding %s, a consumer would resume at %s", errLostValue, last.count, l.era, last.cursor)
+			return fmt.Errorf("%w: after %s of founding %s, a consumer would resume at %s", errLostValue, terminal.Count(last.count, "value", "values"), l.era, last.cursor)
 		}
 		return nil
 	})

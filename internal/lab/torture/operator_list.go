@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/history"
+	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -169,7 +170,7 @@ func (o *operator) checkEntries(least int, entries iter.Seq2[listclient.Entry, e
 		next = e.Index + 1
 	}
 	if _, trimmed := o.front.bounds(); max(int64(next), trimmed) < int64(least) {
-		return fmt.Errorf("%w: a read ends before index %d, and the list had %d values", errLostValue, next, least)
+		return fmt.Errorf("%w: a read ends before index %d, and the list had %s", errLostValue, next, terminal.Count(least, "value", "values"))
 	}
 	return nil
 }

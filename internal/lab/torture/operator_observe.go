@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/storage"
@@ -167,7 +168,7 @@ func continues(list, known []int64) error {
 	if err := agrees(list, known); err != nil || len(list) >= len(known) {
 		return err
 	}
-	return fmt.Errorf("%w: the list has %d values, and had %d", errLostValue, len(list), len(known))
+	return fmt.Errorf("%w: the list has %s, and had %d", errLostValue, terminal.Count(len(list), "value", "values"), len(known))
 }
 
 // checkNotDismissed returns an error if the machine of a member reports that the member was removed.

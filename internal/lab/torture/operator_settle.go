@@ -10,6 +10,7 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/fault"
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 
@@ -305,7 +306,7 @@ func (o *operator) checkMembers(ctx context.Context, r *rand.Rand) error {
 	}
 	list, err := o.listAt(ctx, o.twin)
 	if err == nil && !slices.Equal(list, o.twinList) {
-		return fmt.Errorf("%w: the second cluster has %d values instead of its own %d", errSplit, len(list), len(o.twinList))
+		return fmt.Errorf("%w: the second cluster has %s instead of its own %d", errSplit, terminal.Count(len(list), "value", "values"), len(o.twinList))
 	}
 	return err
 }

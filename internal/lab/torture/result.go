@@ -16,6 +16,7 @@ import (
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/torture/report"
 	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/terminal"
 )
 
 // The checks of a run, in addition to those of its history.
@@ -76,10 +77,10 @@ func (r *Result) WriteText(w io.Writer) error {
 	if err := r.Verdict.WriteText(w); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(w, "\n%.1f s, %.0f operations a second; harm was done %d times; the longest time without an operation that was done: %.2f s.\n"+
-		"Available %.2f s after all was healed.\n", r.Seconds, r.Rate, r.Harm, r.LongestGapSeconds, r.UnavailableSeconds)
+	_, err := fmt.Fprintf(w, "\n%.1f s, %.0f operations a second; harm was done %s; the longest time without an operation that was done: %.2f s.\n"+
+		"Available %.2f s after all was healed.\n", r.Seconds, r.Rate, terminal.Count(r.Harm, "time", "times"), r.LongestGapSeconds, r.UnavailableSeconds)
 	if err == nil && r.DiskEnds > 0 {
-		_, err = fmt.Fprintf(w, "A full disk ended %d processes; they were started again.\n", r.DiskEnds)
+		_, err = fmt.Fprintf(w, "A full disk ended %s; each was started again.\n", terminal.Count(r.DiskEnds, "process", "processes"))
 	}
 	if err == nil && r.OperatorCounts != nil {
 		_, err = fmt.Fprintf(w, "The operator's commands: %d succeeded, %d failed or were refused; %d were interrupted.\n", r.Succeeded, r.Failed, r.Interrupted)

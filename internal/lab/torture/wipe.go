@@ -10,6 +10,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"paxos/internal/sys/terminal"
 )
 
 // wipeWatch is how long a round watches for what must not happen: several election timeouts.
@@ -214,7 +216,7 @@ func keepsList(before, after []int64) error {
 		return fmt.Errorf("index %d has a value of the second cluster", at)
 	}
 	if len(after) < len(before) || !slices.Equal(before, after[:len(before)]) {
-		return fmt.Errorf("its %d values do not begin with the %d that it had", len(after), len(before))
+		return fmt.Errorf("its list of %s does not begin with the %d that it had", terminal.Count(len(after), "value", "values"), len(before))
 	}
 	return nil
 }

@@ -7,11 +7,11 @@ import (
 
 func TestASurvivorsListMayOnlyGrowByValuesOfClients(t *testing.T) {
 	for want, after := range map[string][]int64{
-		"":                {1, 2, 3},
-		"index 0 has":     {foreignValue, foreignValue},
-		"index 2 has":     {1, 2, foreignValue},
-		"its 1 values do": {1},
-		"its 2 values do": {2, 1},
+		"":                 {1, 2, 3},
+		"index 0 has":      {foreignValue, foreignValue},
+		"index 2 has":      {1, 2, foreignValue},
+		"of 1 value does":  {1},
+		"of 2 values does": {2, 1},
 	} {
 		if err := keepsList([]int64{1, 2}, after); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want %q", after, err, want)

@@ -38,8 +38,8 @@ func checks(sent *[maxNumber + 1]int, outputs []string) ([]Check, error) {
 	}
 	return []Check{
 		check("the learners printed the same values in the same order", differ),
-		check("nothing was learned more often than it was sent", countProblem(strange+tooOften, "were not sent, or not so often")),
-		check("everything that was sent was learned", countProblem(missing, "are missing")),
+		check("nothing was learned more often than it was sent", countProblem(strange+tooOften, "not sent, or not so often")),
+		check("everything that was sent was learned", countProblem(missing, "missing")),
 	}, nil
 }
 
@@ -47,7 +47,7 @@ func countProblem(n int, what string) string {
 	if n == 0 {
 		return ""
 	}
-	return terminal.Number(n) + " values " + what
+	return terminal.Count(n, "value", "values") + " " + what
 }
 
 // difference describes the first difference from the first output, or returns "".

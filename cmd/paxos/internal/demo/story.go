@@ -63,7 +63,7 @@ func (d *demo) startClients() error {
 		}
 		d.sources = append(d.sources, &clientInput{process: p, in: bufio.NewWriter(p.Stdin)})
 	}
-	d.event("%d clients begin, with %s values each", d.Clients, terminal.Number(d.Values))
+	d.event("%s, with %s each", terminal.Count(d.Clients, "client begins", "clients begin"), terminal.Count(d.Values, "value", "values"))
 	return nil
 }
 
@@ -153,7 +153,7 @@ func (d *demo) kill(p *process.Process) error {
 	}
 	given := d.given()
 	p.Kill()
-	d.event("%s killed with -9: %s values learned, %s in flight", p, terminal.Number(learned), terminal.Number(given-learned))
+	d.event("%s killed with -9: %s learned, %s in flight", p, terminal.Count(learned, "value", "values"), terminal.Number(given-learned))
 	return nil
 }
 

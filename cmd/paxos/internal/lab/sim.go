@@ -238,8 +238,8 @@ func (f *simFlags) runMany(cmd *cobra.Command, o sim.Options, from, to uint64) e
 			if r.Failure != nil {
 				failures++
 			}
-			status.Update("%s of %s seeds, %s events/s, %d failures", terminal.Number(done), terminal.Number(to-from+1),
-				terminal.Number(perSecond(uint64(events), time.Since(began))), failures)
+			status.Update("%s of %s seeds, %s events/s, %s", terminal.Number(done), terminal.Number(to-from+1),
+				terminal.Number(perSecond(uint64(events), time.Since(began))), terminal.Count(failures, "failure", "failures"))
 			if err := f.writeEach(out, o, r, status.Clear); err != nil {
 				lost = err
 				stop()
@@ -334,7 +334,7 @@ func (f *simFlags) minimiseRun(cmd *cobra.Command, out *bufio.Writer, o sim.Opti
 	traced := best.Options
 	traced.Trace = tail
 	sim.Run(traced)
-	fmt.Fprintf(out, "\nthe smallest run that fails the same check, after %d runs; its faults and the end of its trace:\n", best.Runs)
+	fmt.Fprintf(out, "\nthe smallest run that fails the same check, after %s; its faults and the end of its trace:\n", terminal.Count(best.Runs, "run", "runs"))
 	writeSimFaults(out, best.Result)
 	fmt.Fprintln(out)
 	_, _ = tail.WriteTo(out)
@@ -357,7 +357,7 @@ func writeSimText(out io.Writer, r *sim.Result) {
 		counts = append(counts, fmt.Sprintf("%s %s", terminal.Number(r.Counts[name]), name))
 	}
 	further := slices.DeleteFunc(slices.Clone(r.Features), func(name string) bool { return name == r.Shape })
-	fmt.Fprintf(out, "seed %d: %s, %d acceptors, %d clients\n", r.Seed, strings.Join(append([]string{r.Shape}, further...), "+"), r.Acceptors, r.Clients)
+	fmt.Fprintf(out, "seed %d: %s, %s, %s\n", r.Seed, strings.Join(append([]string{r.Shape}, further...), "+"), terminal.Count(r.Acceptors, "acceptor", "acceptors"), terminal.Count(r.Clients, "client", "clients"))
 	fmt.Fprintf(out, "  %s events, %s of them with faults, in %v; hash %016x\n",
 		terminal.Number(r.Events), terminal.Number(r.Steps), r.Simulated.Round(time.Millisecond), r.Hash)
 	fmt.Fprintf(out, "  %s\n", strings.Join(counts, ", "))
@@ -378,7 +378,7 @@ func writeSimFaults(out io.Writer, r *sim.Result) {
 		return f.Left || f.Target == "" || f.At > r.Failure.At
 	})
 	if more := len(happened) - faultsShown; more > 0 {
-		fmt.Fprintf(out, "  %d earlier faults, then\n", more)
+		fmt.Fprintf(out, "  %s, then\n", terminal.Count(more, "earlier fault", "earlier faults"))
 		happened = happened[more:]
 	}
 	for _, f := range happened {
@@ -434,7 +434,7 @@ func (f *simFlags) writeSummary(out io.Writer, m *sim.Many) {
 		})
 		return
 	}
-	fmt.Fprintf(out, "%s seeds, %s events in %v (%s per second), %v simulated, %d failures\n",
-		terminal.Number(m.Seeds), terminal.Number(m.Events), m.Elapsed.Round(time.Millisecond),
-		terminal.Number(perSecond(m.Events, m.Elapsed)), m.Simulated.Round(time.Second), len(m.Failures))
+	fmt.Fprintf(out, "%s, %s events in %v (%s per second), %v simulated, %s\n",
+		terminal.Count(m.Seeds, "seed", "seeds"), terminal.Number(m.Events), m.Elapsed.Round(time.Millisecond),
+		terminal.Number(perSecond(m.Events, m.Elapsed)), m.Simulated.Round(time.Second), terminal.Count(len(m.Failures), "failure", "failures"))
 }

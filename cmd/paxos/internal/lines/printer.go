@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 
+	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 )
 
@@ -58,7 +59,7 @@ func appendLines(text []byte, count int, block []byte) ([]byte, error) {
 	for range count {
 		value, rest, err := protocol.NextPayload(block)
 		if err != nil {
-			return text, fmt.Errorf("print %d values: %w", count, err)
+			return text, fmt.Errorf("print %s: %w", terminal.Count(count, "value", "values"), err)
 		}
 		text = append(append(text, value...), '\n')
 		block = rest

@@ -295,8 +295,8 @@ func (r BackupReport) WriteText(out io.Writer) error {
 	if r.First > 0 {
 		image += fmt.Sprintf("; the values below %s are trimmed", terminal.Number(r.First))
 	}
-	_, err := fmt.Fprintf(out, "%s: valid; %s values of cluster %s up to instance %d, created %s, %s bytes%s\n",
-		r.File, terminal.Number(r.Length), r.Cluster, r.Applied, r.Made.Format(time.RFC3339), terminal.Number(r.Bytes), image)
+	_, err := fmt.Fprintf(out, "%s: valid; %s of cluster %s up to instance %d, created %s, %s bytes%s\n",
+		r.File, terminal.Count(r.Length, "value", "values"), r.Cluster, r.Applied, r.Made.Format(time.RFC3339), terminal.Number(r.Bytes), image)
 	for _, line := range r.Found {
 		_, err = fmt.Fprintf(out, "damaged: %s\n", line)
 	}

@@ -104,9 +104,9 @@ func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return cli.RecoveryFailure(err)
 	}
-	x.logf("%s values", terminal.Number(x.count))
+	x.logf("%s", terminal.Count(x.count, "value", "values"))
 	if x.missing > 0 {
-		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%s values missing; see the messages above", terminal.Number(x.missing)))
+		return cli.Fail(cli.ExitCorrupt, fmt.Errorf("%s missing; see the messages above", terminal.Count(x.missing, "value", "values")))
 	}
 	return nil
 }
@@ -251,7 +251,7 @@ func (x *valueExport) entry(index uint64, payload []byte) (err error) {
 	}
 	x.count++
 	if x.count%1024 == 0 {
-		x.status.Update("%s values", terminal.Number(x.count))
+		x.status.Update("%s", terminal.Count(x.count, "value", "values"))
 	}
 	if err == nil && x.count == x.flags.limit {
 		err = errDone

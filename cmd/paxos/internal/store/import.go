@@ -212,7 +212,7 @@ func (f *importFlags) append(cmd *cobra.Command, c *listclient.Client, j *recove
 		Progress: func(done uint64) {
 			stderr.Lock()
 			defer stderr.Unlock()
-			show("%s values appended", terminal.Number(done))
+			show("%s appended", terminal.Count(done, "value", "values"))
 		},
 		Lenient: f.lenient,
 		Changed: func(line uint64) {
@@ -260,13 +260,14 @@ func (f *importFlags) withNotes(in io.Reader, note func(format string, args ...a
 // explainStop adds to an error how far the import got, and the exit code.
 func explainStop(ctx context.Context, err error, j *recovery.Journal) error {
 	interrupted := ctx.Err() != nil && errors.Is(err, context.Canceled)
+	done := terminal.Count(j.Done, "value", "values")
 	switch {
 	case interrupted && errors.As(err, new(*listclient.Error)):
-		return fmt.Errorf("interrupted after %d values, before the servers confirmed the next ones; run the command again to continue", j.Done)
+		return fmt.Errorf("interrupted after %s, before the servers confirmed the next ones; run the command again to continue", done)
 	case interrupted:
-		return fmt.Errorf("interrupted after %d values; run the command again to continue", j.Done)
+		return fmt.Errorf("interrupted after %s; run the command again to continue", done)
 	case j.Done > 0:
-		err = fmt.Errorf("stopped after %s: %w", terminal.Count(j.Done, "value", "values"), err)
+		err = fmt.Errorf("stopped after %s: %w", done, err)
 	}
 	if errors.As(err, new(*fs.PathError)) {
 		return cli.Fail(cli.ExitStorage, err)
@@ -286,7 +287,7 @@ type importReport struct {
 
 // WriteText writes the report as text.
 func (r importReport) WriteText(out io.Writer) error {
-	text := fmt.Sprintf("%s values appended", terminal.Number(r.Appended))
+	text := fmt.Sprintf("%s appended", terminal.Count(r.Appended, "value", "values"))
 	if r.Appended+r.Before > 0 {
 		text += fmt.Sprintf(", the last at index %d", r.Last)
 	}

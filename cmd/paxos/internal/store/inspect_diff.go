@@ -138,7 +138,7 @@ func openVotes(d inspect.Difference) string {
 	case len(d.Voters) == 0:
 		return text + "; no readable list names the voters, so it is unknown which are decided"
 	}
-	return text + fmt.Sprintf(", %d of them decided according to these stores (%d voters)", d.Decided, len(d.Voters))
+	return text + fmt.Sprintf(", %d of them decided according to these stores (%s)", d.Decided, terminal.Count(len(d.Voters), "voter", "voters"))
 }
 
 func disagreement(d inspect.Difference) error {

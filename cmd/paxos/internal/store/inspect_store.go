@@ -43,7 +43,7 @@ func showStore(l *inspection) error {
 		rows = append(rows, row{"trimmed", fmt.Sprintf("the values below %s; chunks are needed from %d on", terminal.Number(l.First), l.Floor)})
 	}
 	if l := s.List; l != nil && l.Retention != nil {
-		rows = append(rows, row{"retention", fmt.Sprintf("%d bytes, %d values, %d s (0: no limit)", l.Retention.MaxBytes, l.Retention.MaxEntries, l.Retention.MaxAgeSeconds)})
+		rows = append(rows, row{"retention", fmt.Sprintf("%d bytes, %s, %d s (0: no limit)", l.Retention.MaxBytes, terminal.Count(l.Retention.MaxEntries, "value", "values"), l.Retention.MaxAgeSeconds)})
 	}
 	if i := s.Image; i != nil {
 		rows = append(rows, row{"image", fmt.Sprintf("up to entry %s: %d pieces, %s", terminal.Number(i.Index), i.Pieces, cli.BytesText(int64(i.Bytes)))})

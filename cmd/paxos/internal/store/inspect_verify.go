@@ -105,7 +105,7 @@ func showFinding(l *inspection, x inspect.Finding) error {
 func summarize(l *inspection, s inspect.Summary, took time.Duration) error {
 	l.rows([]row{
 		{"database", fmt.Sprintf("%s pages in use, %s free, transaction %d", terminal.Number(s.DatabasePages), terminal.Number(s.FreePages), s.Transaction)},
-		{"", fmt.Sprintf("%s chunks of %s entries, %s votes", terminal.Number(s.Chunks), terminal.Number(s.Entries), terminal.Number(s.Votes))},
+		{"", fmt.Sprintf("%s of %s, %s", terminal.Count(s.Chunks, "chunk", "chunks"), terminal.Count(s.Entries, "entry", "entries"), terminal.Count(s.Votes, "vote", "votes"))},
 		{"log", fmt.Sprintf("%s, %s in %s", terminal.Count(s.Segments, "segment", "segments"), terminal.Count(s.LogRecords, "record", "records"), terminal.Count(s.LogBatches, "batch", "batches"))},
 		{"", closedHow(inspect.Store{Whole: s.Damaged == 0, Log: inspect.LogSummary{InUse: s.InUse, Clean: s.Clean, Torn: s.Torn}})},
 		{"read", fmt.Sprintf("%s in %.3f s: %.0f MB/s", cli.BytesText(s.Bytes), took.Seconds(), float64(s.Bytes)/1e6/took.Seconds())},

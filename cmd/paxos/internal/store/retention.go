@@ -129,5 +129,5 @@ func sizeLoss(size *sizeEstimate, retained uint64) string {
 		return "probably no values at present; " + uncertain
 	}
 	percent := 100 * float64(size.dropped) / float64(retained)
-	return fmt.Sprintf("about %s of %s values (%.1f %%), the oldest, for the new size", terminal.Number(size.dropped), terminal.Number(retained), percent)
+	return fmt.Sprintf("about %s of %s (%.1f %%), the oldest, for the new size", terminal.Number(size.dropped), terminal.Count(retained, "value", "values"), percent)
 }
