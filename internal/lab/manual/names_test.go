@@ -68,3 +68,18 @@ func TestALinkedFunctionIsInTheLinkedFile(t *testing.T) {
 		t.Error("no page links to a function")
 	}
 }
+
+func TestTheReadmeMapsEveryFolderOfGoSource(t *testing.T) {
+	_, section, _ := strings.Cut(read(t, "README.md"), "\n## The source\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	missing := make(map[string]bool)
+	for _, file := range sourceFiles(t) {
+		folder, _, nested := strings.Cut(file, "/")
+		if nested && path.Ext(file) == ".go" && !strings.Contains(section, "[`"+folder+"`]("+folder+")") {
+			missing[folder] = true
+		}
+	}
+	for folder := range missing {
+		t.Errorf("the README's section \"The source\" lacks the folder %s", folder)
+	}
+}

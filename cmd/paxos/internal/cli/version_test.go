@@ -33,11 +33,16 @@ func TestTheVersionNamesTheReleaseAndTheCommit(t *testing.T) {
 }
 
 func TestTheSourceIsTheReleaseThatTheManualAnnounces(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/reference/upgrade.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if row := "\n| " + strings.TrimSuffix(sourceRelease, "-dev") + " | this source"; !strings.Contains(string(page), row) {
-		t.Errorf("the table of releases in upgrade.md lacks %q: add the row, or raise sourceRelease", row)
+	for file, want := range map[string]string{
+		"README.md":                 "release `" + sourceRelease + "`",
+		"docs/reference/upgrade.md": "| " + strings.TrimSuffix(sourceRelease, "-dev") + " | this source",
+	} {
+		page, err := os.ReadFile("../../../../" + file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(page), want) {
+			t.Errorf("%s lacks %q: update the page, or raise sourceRelease", file, want)
+		}
 	}
 }
