@@ -378,7 +378,7 @@ paths:
                 type: object
                 required: [client, window]
                 properties:
-                  client: {type: integer, format: int64, description: "below 2^53; ids from earlier releases may be larger, and remain valid"}
+                  client: {type: integer, format: int64, description: "below 2^53; requests also accept larger ids"}
                   window: {type: integer, format: int64}
         default: {$ref: "#/components/responses/Failure"}
 
@@ -420,7 +420,7 @@ paths:
                   low: {type: boolean, description: "absent: false; true: the disk of this server is nearly full"}
                   changing: {type: boolean, description: "absent: false; true: a change of the voters is pending"}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
-                  condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md; absent before release 0.5"}
+                  condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md"}
                   problem: {type: string, description: "describes a condition other than ok, with the remedy"}
                   catch_up:
                     type: object

@@ -53,7 +53,7 @@ const (
 	maxFrontendBytes = 4 << 20
 	// segmentBytes is the size of one file of an acceptor's log.
 	segmentBytes = 4 << 20
-	// smallSegmentBytes is the same for roles that log only rounds and bindings.
+	// smallSegmentBytes is the same for proposers and learners, which log no votes.
 	smallSegmentBytes = 256 << 10
 )
 

@@ -71,13 +71,13 @@ func breakVersion(w *world, f *Fault, r *rand.Rand, h *host) func() {
 }
 
 // hasLaterVote reports whether a stopped voter has a vote that the earlier version does not know, and no checkpoint for which
-// that version would refuse the store. Version 1 would skip the command: that is the limit under "Go back" in docs/reference/upgrade.md.
+// that version would refuse the store. Version 1 would skip the command: that is the limit under "The cluster version" in docs/reference/upgrade.md.
 func (h *host) hasLaterVote() bool {
 	u := &h.w.upgrade
 	return h.votedVersion > u.from && (u.raisedAt == 0 || h.w.checker.stateOf(h).checkpoint < u.raisedAt)
 }
 
-// Earlier versions do not pass a founding id on to new members. So docs/reference/upgrade.md forbids
+// Earlier versions do not pass a founding id on to new members. So docs/reference/upgrade-old.md forbids
 // changes of the members while a cluster that has an id is downgraded.
 
 // passesFoundingOn reports whether a cluster with a founding id is changing its members.
