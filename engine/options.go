@@ -268,6 +268,6 @@ func (o *Options) checkNew(c creation) error {
 	if applied == nil || c == notCreated || c == byPreload || applied() == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: it has applied %d commands, but %s has no store yet: name the folder of its store; "+
+	return fmt.Errorf("%w: it has applied up to command %d, but %s has no store yet: name the folder of its store; "+
 		"to begin a cluster with this data, set Init and Preloaded; if it is not needed, remove the machine's data", ErrMachine, applied(), o.Dir)
 }

@@ -120,7 +120,7 @@ func (d *direct) checkReplicas() error {
 	first, second := d.New(), d.New()
 	for i, e := range d.entries {
 		if err := cmp.Or(d.apply(first, i, i+1), d.apply(second, i, i+1), d.compare(second, first)); err != nil {
-			return fmt.Errorf("after %d commands: %w", i+1, err)
+			return fmt.Errorf("after command %d: %w", i+1, err)
 		}
 		if i%100 != 50 {
 			continue
@@ -129,7 +129,7 @@ func (d *direct) checkReplicas() error {
 			second = d.New()
 		}
 		if err := cmp.Or(restore(second, first, e.Index+1), d.compare(second, first)); err != nil {
-			return fmt.Errorf("restored from the snapshot after %d commands: %w", i+1, err)
+			return fmt.Errorf("restored from the snapshot after command %d: %w", i+1, err)
 		}
 	}
 	return nil

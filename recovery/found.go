@@ -71,8 +71,8 @@ func (f *Foundation) Plan(ctx context.Context, p *Plan, votes *Votes) error {
 	s.Refound(list.FirstMembers([]protocol.Member{{ID: firstID, Address: f.Address}}))
 	f.head, f.closed, f.applied, f.length = s.AppendHead(nil), s.TakeClosed(), s.Applied(), s.Length()
 	f.floor = s.Front().Floor // votes may have raised it
-	p.step("create a store for the only member of a new cluster %q (%s): server %s at %s, with %s entries up to instance %s, and all known sessions",
-		f.Name, f.Cluster, firstID, f.Address, number(f.length), f.applied)
+	p.step("create a store for the only member of a new cluster %q (%s): server %s at %s, with %s up to instance %s, and all known sessions",
+		f.Name, f.Cluster, firstID, f.Address, countEntries(f.length), f.applied)
 	if err := f.Folder.planInstall(p); err != nil {
 		return err
 	}

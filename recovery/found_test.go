@@ -81,7 +81,7 @@ func TestANewClusterHasTheListAndTheVotesAboveItWithoutAGap(t *testing.T) {
 		{true, nil, 12, ""},
 		{true, []protocol.Instance{13, 14, 15}, 15, ""},
 		{true, []protocol.Instance{13, 14, 16, 17}, 14, "the votes for 2 instances after instance 15"},
-		{true, []protocol.Instance{14}, 12, "the votes for 1 instances after instance 13"},
+		{true, []protocol.Instance{14}, 12, "the votes for 1 instance after instance 13"},
 		{false, []protocol.Instance{13, 14}, 12, "the votes for 2 instances from 13 on"},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {

@@ -163,7 +163,7 @@ func (j *Join) agrees(ctx context.Context) error {
 		return fmt.Errorf("get the length of the cluster's list: %w", err)
 	}
 	if have < length {
-		return fmt.Errorf("%w: %s, but the cluster's list has only %s entries: the lists differ", storage.ErrForeign, j.Source.About(), number(have))
+		return fmt.Errorf("%w: %s, but the cluster's list has only %s: the lists differ", storage.ErrForeign, j.Source.About(), countEntries(have))
 	}
 	if last == nil {
 		return nil

@@ -176,7 +176,7 @@ func (s *backupSource) About() string {
 
 // content describes the list in the backup.
 func (s *backupSource) content() string {
-	return fmt.Sprintf("%s entries, at instance %s, from cluster %s", number(s.header.Length), s.header.Applied, s.header.Cluster)
+	return fmt.Sprintf("%s, at instance %s, from cluster %s", countEntries(s.header.Length), s.header.Applied, s.header.Cluster)
 }
 
 // Prepare implements Source.

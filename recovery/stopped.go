@@ -43,7 +43,7 @@ func (s *Stopped) Images() storage.Images { return s.images }
 
 // About implements Source.
 func (s *Stopped) About() string {
-	return fmt.Sprintf("list in %s of %s: %s entries, at instance %s", s.dir, s.Identity(), number(s.length), s.Applied())
+	return fmt.Sprintf("list in %s of %s: %s, at instance %s", s.dir, s.Identity(), countEntries(s.length), s.Applied())
 }
 
 // Length returns the number of entries.

@@ -19,6 +19,8 @@ import (
 
 func number(n uint64) string { return terminal.Number(n) }
 
+func countEntries(n uint64) string { return terminal.Count(n, "entry", "entries") }
+
 // Survivors are the stopped stores that remain of a cluster whose majority is lost.
 type Survivors struct {
 	Folders   []*Folder
@@ -254,15 +256,15 @@ func (v *Votes) apply(p *Plan, s *list.State) {
 	a := v.all.applyTo(s, v.from, v.Adopt)
 	switch {
 	case a.Votes > 0:
-		p.step("apply the votes of instances %s to %s to the list, each with the highest ballot: %s entries. "+
-			"They may have been acknowledged, or never decided; if a lost server voted in a higher ballot, a different value may have been decided", from, a.Last, number(a.Added))
+		p.step("apply the votes of instances %s to %s to the list, each with the highest ballot: %s. "+
+			"They may have been acknowledged, or never decided; if a lost server voted in a higher ballot, a different value may have been decided", from, a.Last, countEntries(a.Added))
 	case !v.Adopt && a.Behind > 0:
-		p.lose("the votes for %d instances from %s on (--votes drop): they may have been acknowledged", a.Behind, from)
+		p.lose("the votes for %s from %s on (--votes drop): they may have been acknowledged", terminal.Count(a.Behind, "instance", "instances"), from)
 	}
 	if _, voted := v.all[a.Hole]; v.Adopt && voted {
-		p.lose("the votes for %d instances from %s on, where a large value lacks its data: they may have been acknowledged", a.Behind, a.Hole)
+		p.lose("the votes for %s from %s on, where a large value lacks its data: they may have been acknowledged", terminal.Count(a.Behind, "instance", "instances"), a.Hole)
 	} else if v.Adopt && a.Behind > 0 {
-		p.lose("the votes for %d instances after instance %s, for which no survivor voted: they may have been acknowledged", a.Behind, a.Hole)
+		p.lose("the votes for %s after instance %s, for which no survivor voted: they may have been acknowledged", terminal.Count(a.Behind, "instance", "instances"), a.Hole)
 	}
 }
 

@@ -174,8 +174,12 @@ func (x *exchange) appendInParts(d decoder) (total, changed int, err error) {
 			if f.Outcome == notDone && appended == 0 {
 				return err
 			}
+			done := fmt.Sprintf("at least %d of %d values were appended", appended, total)
+			if total == 1 {
+				done = "the value may have been appended"
+			}
 			// The status of the cause may promise that nothing was done, or make a shipper drop the rest.
-			return fmt.Errorf("%w: at least %d of %d values were appended: %s", node.ErrUnknown, appended, total, f.Message)
+			return fmt.Errorf("%w: %s: %s", node.ErrUnknown, done, f.Message)
 		}
 		appended += count
 		size = 0

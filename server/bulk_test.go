@@ -272,6 +272,8 @@ func TestTheErrorForALostMajorityKeepsTheCountOfPlainValues(t *testing.T) {
 		for _, want := range []string{"at least 0 of 2 values", "does not answer"} {
 			checkFailure(t, want, status, header, answer, 503, "timeout", unknown, want)
 		}
+		status, header, answer = f.call("POST", "/v1/values?timeout=1s", "a\n", asText)
+		checkFailure(t, "one value", status, header, answer, 503, "timeout", unknown, "the value may have been appended")
 	})
 }
 

@@ -209,7 +209,7 @@ func (n *node) catchUp(now protocol.Time) {
 	check(err)
 	if installed {
 		applied := n.list.Applied()
-		log.Printf("caught up from a peer's checkpoint with %d lines", n.list.Length())
+		log.Printf("caught up from a peer's checkpoint; the list has length %d", n.list.Length())
 		n.acceptor.Trim(applied)
 		n.learner.Advance(applied)
 		n.proposer.Applied(now, applied, nil, &n.out) // nil: the effects of the skipped instances are unknown

@@ -31,7 +31,7 @@ func (o *Options) check() error {
 		return errors.New("unicast: no proposer has an address")
 	}
 	if o.Self.Role == protocol.RoleProposer && uint64(o.Self.ID) > uint64(proposers) {
-		return fmt.Errorf("unicast: proposer %d has no address, so clients cannot reach it: there are addresses for %d proposers; add one to the config file of every process", o.Self.ID, proposers)
+		return fmt.Errorf("unicast: proposer %d has no address, so clients cannot reach it: the last proposer with an address is %d; add one to the config file of every process", o.Self.ID, proposers)
 	}
 	seen := make(map[netip.AddrPort]bool)
 	for g, addresses := range o.Peers {

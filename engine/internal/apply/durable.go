@@ -32,7 +32,7 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 		length := r.node.View().Length()
 		switch {
 		case err == nil && length < applied:
-			ahead := fmt.Errorf("%w: it has applied %d commands, but the cluster has only %d: its data belongs to another cluster or an undone restore; "+
+			ahead := fmt.Errorf("%w: it has applied up to command %d, but the cluster has only %d: its data belongs to another cluster or an undone restore; "+
 				"to begin a cluster with it, use Preloaded and an empty folder; if it is not needed, remove it",
 				ErrMachine, applied, length)
 			return errors.Join(ahead, r.recordRefusal())

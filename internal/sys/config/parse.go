@@ -195,7 +195,7 @@ func (p *parser) checkPeersGiven() error {
 	// More addresses than acceptor_count are those of acceptors that were added later.
 	count, counted := len(p.config.Peers[protocol.GroupAcceptors]), p.seen["acceptor_count"] != 0
 	if count < p.config.Acceptors || count > p.config.Acceptors && !counted {
-		return fmt.Errorf("%s:%d: key %q: %d addresses, but acceptor_count is %d: expected an address for each acceptor, "+
+		return fmt.Errorf("%s:%d: key %q: the number of addresses is %d, but acceptor_count is %d: expected an address for each acceptor, "+
 			"and the key acceptor_count with the number of acceptors at the first start if it is not 3",
 			p.file, p.seen[protocol.GroupAcceptors.String()], protocol.GroupAcceptors.String(), count, p.config.Acceptors)
 	}

@@ -78,8 +78,13 @@ func Number[T ~int | ~int64 | ~uint64](n T) string {
 
 // Count formats a number of things: "1 entry", "2,000 entries".
 func Count[T ~int | ~int64 | ~uint64](n T, one, many string) string {
+	return Number(n) + " " + Noun(n, one, many)
+}
+
+// Noun returns the word that follows the number n. Use it instead of Count in a line whose other numbers have no commas.
+func Noun[T ~int | ~int64 | ~uint64](n T, one, many string) string {
 	if n == 1 {
-		return "1 " + one
+		return one
 	}
-	return Number(n) + " " + many
+	return many
 }

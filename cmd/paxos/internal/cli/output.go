@@ -75,7 +75,7 @@ func PolicyText(p listclient.Retention) string {
 		limits = append(limits, BytesText(int64(min(p.MaxBytes, math.MaxInt64))))
 	}
 	if p.MaxEntries > 0 {
-		limits = append(limits, terminal.Number(p.MaxEntries)+" values")
+		limits = append(limits, terminal.Count(p.MaxEntries, "value", "values"))
 	}
 	if p.MaxAgeSeconds > 0 {
 		limits = append(limits, "an age of "+(*AgeLimit)(&p.MaxAgeSeconds).String())

@@ -182,10 +182,7 @@ func unfinished(r node.ClientReport, err error) error {
 }
 
 func acknowledged(r node.ClientReport) string {
-	if r.Acked == 1 {
-		return "1 value acknowledged"
-	}
-	return fmt.Sprintf("%d values acknowledged", r.Acked)
+	return fmt.Sprintf("%d %s acknowledged", r.Acked, terminal.Noun(r.Acked, "value", "values"))
 }
 
 func rate(r node.ClientReport) float64 {

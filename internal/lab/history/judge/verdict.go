@@ -146,7 +146,7 @@ func (v *Verdict) WriteText(w io.Writer) error {
 }
 
 func (c Counts) String() string {
-	return fmt.Sprintf("%s: %d ok, %d refused, %d failed, %d unknown", terminal.Count(c.Operations, "operation", "operations"), c.OK, c.Refused, c.Fail-c.Refused, c.Info)
+	return fmt.Sprintf("%d %s: %d ok, %d refused, %d failed, %d unknown", c.Operations, terminal.Noun(c.Operations, "operation", "operations"), c.OK, c.Refused, c.Fail-c.Refused, c.Info)
 }
 
 // Legend returns lines that explain the outcomes other than ok, if any occurred. faults is
