@@ -5,6 +5,7 @@ package harness
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -42,11 +43,15 @@ func TestLossNeedsNoRoot(t *testing.T) {
 	const nobody = "65534"
 	needs.Root(t) // to become another user
 	needs.Namespaces(t, "unshare", "ip", "iptables", "setpriv")
+	asNobody := []string{"--reuid", nobody, "--regid", nobody, "--clear-groups"}
+	if err := exec.Command("setpriv", append(asNobody, "unshare", "--net", "--map-root-user", "true")...).Run(); err != nil {
+		needs.SkipIf(t, fmt.Errorf("it needs user namespaces for users other than root: %w", err))
+	}
 	p := newRealWorkspace(t)
 	p.run("cp", binary(t), "built")
 	p.env = append(p.env, "PAXOS_BIN="+filepath.Join(p.dir, "built"), "PATH=/usr/bin:/bin") // a user's PATH lacks iptables
 	p.run("chown", "-R", nobody, filepath.Dir(p.dir))
-	out := p.run("setpriv", "--reuid", nobody, "--regid", nobody, "--clear-groups", "outer/run_loss.sh", "../project", "200")
+	out := p.run("setpriv", append(asNobody, "outer/run_loss.sh", "../project", "200")...)
 	if !strings.Contains(out, "losing 10 %") {
 		t.Errorf("the run reports no loss:\n%s", out)
 	}

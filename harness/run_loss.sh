@@ -39,7 +39,7 @@ if ! { ip link set lo up && ip link set lo multicast on && ip route add 224.0.0.
     die "cannot set up lo in the network namespace"
 fi
 iptables -A INPUT -p udp -m statistic --mode random \
-    --probability "$(awk -v percent="$percent" 'BEGIN { print percent / 100 }')" -j DROP || die "cannot make the rule"
+    --probability "$(awk -v percent="$percent" 'BEGIN { print percent / 100 }')" -j DROP || die "cannot make the firewall rule; if you are not root, try sudo"
 say "losing $percent % of the datagrams"
 
 exec "$harness/${HARNESS_RUN:-run.sh}" "$1" "$2" "${@:4}"
