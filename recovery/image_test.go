@@ -90,7 +90,7 @@ func TestANewClusterContinuesFromAnImageAndWhatComesNext(t *testing.T) {
 		{"ahead of everything", []uint64{3150}, nil, false, 4096, 3150, 33, ""},
 		{"ahead of everything, with an older one", []uint64{2500, 3150}, nil, false, 4096, 3150, 33, ""},
 		{"ahead of votes that are dropped", []uint64{2500, 3150}, []protocol.Instance{33, 34}, true, 4096, 3150, 33, "--votes drop"},
-		{"ahead of the votes, which have a gap", []uint64{2500, 3250}, []protocol.Instance{33, 35}, false, 4096, 3250, 34, "for 1 instances after instance 34"},
+		{"ahead of the votes, which have a gap", []uint64{2500, 3250}, []protocol.Instance{33, 35}, false, 4096, 3250, 34, "for 1 instance after instance 34"},
 		{"at a border of chunks", []uint64{2500, 4096}, nil, false, 4096, 4096, 33, ""},
 	} {
 		t.Run(c.what, func(t *testing.T) {
