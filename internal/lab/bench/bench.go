@@ -58,7 +58,7 @@ func Run(ctx context.Context, o Options) (r Report, err error) {
 	}
 	r.Cells, err = medians(o.Rounds, len(o.Sizes)*len(o.InFlight), Cell.PerSecond, func(round, i int) (Cell, error) {
 		size, inFlight := o.Sizes[i/len(o.InFlight)], o.InFlight[i%len(o.InFlight)]
-		o.Status.Show("round %d of %d: %d in flight, %d bytes", round, o.Rounds, inFlight, size)
+		o.Status.Show("round %d of %d: %d in flight, %s", round, o.Rounds, inFlight, terminal.Count(size, "byte", "bytes"))
 		return o.measure(ctx, inFlight, size)
 	})
 	return r, err
@@ -113,7 +113,7 @@ func (o *Options) measure(ctx context.Context, inFlight, size int) (Cell, error)
 	cell.Result, err = o.load(ctx, c, inFlight, size)
 	readings := stopSampling()
 	if err != nil {
-		return cell, fmt.Errorf("%d in flight, %d bytes: %w", inFlight, size, err)
+		return cell, fmt.Errorf("%d in flight, %s: %w", inFlight, terminal.Count(size, "byte", "bytes"), err)
 	}
 	if err := c.Stop(); err != nil {
 		return cell, err

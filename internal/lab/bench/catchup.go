@@ -147,8 +147,9 @@ func (b *catchUp) until(ctx context.Context, end func() bool) error {
 
 // WriteText writes the report in human-readable form.
 func (r *CatchUpReport) WriteText(w io.Writer) error {
-	fmt.Fprintf(w, "%s integers appended by %d callers to 2 of 3 list servers in %.1f s (%s/s)\n",
-		terminal.Number(int(r.Entries)), r.Callers, r.FillSeconds, terminal.Number(int(float64(r.Entries)/r.FillSeconds)))
+	fmt.Fprintf(w, "%s appended by %d %s to 2 of 3 list servers in %.1f s (%s/s)\n",
+		terminal.Count(int(r.Entries), "integer", "integers"), r.Callers, terminal.Noun(r.Callers, "caller", "callers"),
+		r.FillSeconds, terminal.Number(int(float64(r.Entries)/r.FillSeconds)))
 	fmt.Fprintf(w, "the third server, empty, had caught up after %.2f s, at %s entries\n", r.CatchUp.Seconds(), terminal.Number(int(r.Length)))
 	fmt.Fprintf(w, "appends: %s/s before, with two servers; %s/s meanwhile (%.0f %%); %s/s afterwards, with three (%.0f %%)\n",
 		terminal.Number(int(r.Before)), terminal.Number(int(r.During)), 100*r.During/r.Before,

@@ -188,7 +188,7 @@ func (o *GrowthOptions) start(ctx context.Context, what, dir string, fail contex
 // one runs commands on a fresh cluster with the given number
 // of sessions, then alternates with a second fresh cluster.
 func (o *GrowthOptions) one(ctx context.Context, what string, sessions int, commands uint64, turns int) (run GrowthRun, err error) {
-	o.Status.Show("%s: %s commands, %d sessions", what, terminal.Number(commands), sessions)
+	o.Status.Show("%s: %s, %s", what, terminal.Count(commands, "command", "commands"), terminal.Count(sessions, "session", "sessions"))
 	limit := patience + time.Duration(commands+uint64(turns)*o.Every)*time.Millisecond
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done in %s", limit))
 	defer cancel()

@@ -59,8 +59,8 @@ func factor(f float64) string {
 }
 
 func (g *GrowthRun) writeText(w io.Writer) error {
-	fmt.Fprintf(w, "\n%s, %s commands: CPU time per command grows by %s, anonymous memory by %s.\n",
-		g.What, terminal.Number(int(g.Commands)), factor(g.CPUGrowth), factor(g.AnonGrowth))
+	fmt.Fprintf(w, "\n%s, %s: CPU time per command grows by %s, anonymous memory by %s.\n",
+		g.What, terminal.Count(int(g.Commands), "command", "commands"), factor(g.CPUGrowth), factor(g.AnonGrowth))
 	fmt.Fprintf(w, "The largest store grows by %s, and takes at most %.0f MiB.\n", factor(g.DiskGrowth), mib(g.MostDisk))
 	if g.DataPerLimit > 0 {
 		fmt.Fprintf(w, "The appended values amount to %.2f times the memory limit.\n", g.DataPerLimit)

@@ -41,9 +41,9 @@ func ExplainArguments(cmd *cobra.Command) {
 // spelling would mislead: the closest name to "tail" is "trim", which deletes values.
 var foreignCommands = map[string]string{
 	"tail":     "'paxos list FILE --last 10 --follow' prints the last values, and then new ones",
-	"dump":     "'paxos export' prints the list, and 'paxos inspect wal' the records of a log",
-	"snapshot": "'paxos backup' saves the list to a file; members take their own snapshots without being asked",
-	"compact":  "the log is compacted without being asked; 'paxos retention' and 'paxos trim' bound the list by deleting its oldest values",
+	"dump":     "'paxos export SOURCE' prints the list, and 'paxos inspect wal DIR' the records of a log",
+	"snapshot": "'paxos backup SOURCE FILE' saves the list to a file; members take their own snapshots without being asked",
+	"compact":  "the log is compacted without being asked; 'paxos retention FILE --bytes SIZE' and 'paxos trim FILE --before N' bound the list by deleting its oldest values",
 }
 
 // unknownCommand returns the error for a word that is not a subcommand of cmd. It suggests

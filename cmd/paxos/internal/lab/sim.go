@@ -354,7 +354,7 @@ func perSecond(n uint64, d time.Duration) uint64 {
 func writeSimText(out io.Writer, r *sim.Result) {
 	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(r.Counts)) {
-		counts = append(counts, fmt.Sprintf("%s %s", terminal.Number(r.Counts[name]), name))
+		counts = append(counts, name+": "+terminal.Number(r.Counts[name])) // the names have no singular
 	}
 	further := slices.DeleteFunc(slices.Clone(r.Features), func(name string) bool { return name == r.Shape })
 	fmt.Fprintf(out, "seed %d: %s, %s, %s\n", r.Seed, strings.Join(append([]string{r.Shape}, further...), "+"), terminal.Count(r.Acceptors, "acceptor", "acceptors"), terminal.Count(r.Clients, "client", "clients"))

@@ -29,7 +29,7 @@ func showStats(l *inspection) error {
 	err = l.object(s,
 		row{"log", fmt.Sprintf("%s in %s, %d spare", cli.BytesText(s.Log.Bytes), terminal.Count(s.Log.Segments, "segment", "segments"), s.Log.Spares)},
 		row{"database", fmt.Sprintf("%s on disk: %s pages in use, %s free", cli.BytesText(s.Database.DiskBytes), terminal.Number(s.UsedPages), terminal.Number(s.FreePages))},
-		row{"", fmt.Sprintf("%s used within these pages; trees have up to %d levels", cli.BytesText(s.BytesUsed), s.Depth)},
+		row{"", fmt.Sprintf("%s used within these pages; trees have up to %s", cli.BytesText(s.BytesUsed), terminal.Count(s.Depth, "level", "levels"))},
 		row{"head", cli.BytesText(int64(s.HeadBytes))},
 		row{"chunks", fmt.Sprintf("%s: %s for %s of content, ratio %.2f", terminal.Number(s.Chunks), cli.BytesText(s.ChunkBytes), cli.BytesText(s.RawBytes), s.Ratio)},
 	)

@@ -43,8 +43,8 @@ func showStore(l *inspection) error {
 		rows = append(rows, row{"trimmed", fmt.Sprintf("the values below %s; chunks are needed from %d on", terminal.Number(l.First), l.Floor)})
 	}
 	if l := s.List; l != nil && l.Retention != nil {
-		rows = append(rows, row{"retention", fmt.Sprintf("%d bytes, %d %s, %d s (0: no limit)",
-			l.Retention.MaxBytes, l.Retention.MaxEntries, terminal.Noun(l.Retention.MaxEntries, "value", "values"), l.Retention.MaxAgeSeconds)})
+		rows = append(rows, row{"retention", fmt.Sprintf("%d %s, %d %s, %d s (0: no limit)", l.Retention.MaxBytes, terminal.Noun(l.Retention.MaxBytes, "byte", "bytes"),
+			l.Retention.MaxEntries, terminal.Noun(l.Retention.MaxEntries, "value", "values"), l.Retention.MaxAgeSeconds)})
 	}
 	if i := s.Image; i != nil {
 		rows = append(rows, row{"image", fmt.Sprintf("up to entry %s: %s, %s", terminal.Number(i.Index), terminal.Count(int(i.Pieces), "piece", "pieces"), cli.BytesText(int64(i.Bytes)))})
