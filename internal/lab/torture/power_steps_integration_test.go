@@ -254,8 +254,9 @@ type patient struct {
 	list  func() string // the argument of `paxos export` for its list
 }
 
-// advice matches what a refusal can ask of an operator.
-var advice = regexp.MustCompile(`paxos repair|name the right folder`)
+// advice matches what a refusal can ask of an operator. A server with --auto-rebuild asks to be added
+// if the cut came after the repair had removed the old member, and before it added the new one.
+var advice = regexp.MustCompile(`paxos repair|name the right folder|no member at \S+: add it first`)
 
 // tryStart starts a patient, which must either work and have the list, or refuse its store with a remedy.
 func (g *rig) tryStart(x patient) (refusal error) {
