@@ -31,8 +31,8 @@ func NewVersion() *cobra.Command {
 	}
 }
 
-// ProgramVersion returns the release with the details of the build. The release is linked, which
-// the linker gave the program, or else the tag of the module, or else sourceRelease.
+// ProgramVersion returns the release with the details of the build. linked is the version that
+// the linker gave the program. If it is empty, the tag of the module is used, or else sourceRelease.
 func ProgramVersion(linked string) string {
 	info, _ := debug.ReadBuildInfo()
 	return versionLine(linked, cmp.Or(info, &debug.BuildInfo{}))
