@@ -34,9 +34,9 @@ func describeLog(p *Plan, l Log) (damaged bool) {
 }
 
 func describeCounts(c Counts) string {
-	text := fmt.Sprintf("%s in total", terminal.Count(c.Records, "record", "records"))
+	text := terminal.Count(c.Records, "record", "records") + " in total"
 	if c.Promises > 0 {
-		text += fmt.Sprintf(", %s", terminal.Count(c.Promises, "promise", "promises"))
+		text += ", " + terminal.Count(c.Promises, "promise", "promises")
 	}
 	if c.Votes > 0 {
 		text += fmt.Sprintf(", %s for instances %s to %s", terminal.Count(c.Votes, "vote", "votes"), c.First, c.Last)
