@@ -29,6 +29,21 @@ func (f *protectingFile) String() string { return string(*f) }
 
 func (*protectingFile) Type() string { return "string" }
 
+func namesProtection(f *pflag.Flag) bool {
+	_, ok := f.Value.(*protectingFile)
+	return ok
+}
+
+// InsecureVar adds the flag --insecure. effect describes what it permits.
+func InsecureVar(flags *pflag.FlagSet, insecure *bool, effect string) {
+	flags.BoolVar(insecure, "insecure", false, effect+" (also "+EnvInsecure+"=true)")
+}
+
+// ProtectionsFromEnvironment is FlagsFromEnvironment for --insecure and the flags from ProtectingFileVar.
+func ProtectionsFromEnvironment(cmd *cobra.Command) error {
+	return FlagsFromEnvironment(cmd, func(f *pflag.Flag) bool { return namesProtection(f) || f.Name == "insecure" })
+}
+
 // OmittedProtections returns the names of the flags from ProtectingFileVar that are not set.
 func OmittedProtections(cmd *cobra.Command) (names []string) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
