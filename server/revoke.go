@@ -14,10 +14,10 @@ var errRevoked = errors.New("the token was revoked")
 // bearers are the open requests that have a token.
 type bearers struct {
 	mu   sync.Mutex
-	open map[*exchange]bearer
+	open map[*exchange]revocable
 }
 
-type bearer struct {
+type revocable struct {
 	route  *route
 	cancel context.CancelCauseFunc
 }
@@ -33,7 +33,7 @@ func (x *exchange) runRevocable(rt *route) error {
 	x.r = x.r.WithContext(ctx)
 	b := &x.s.bearers
 	b.mu.Lock()
-	b.open[x] = bearer{route: rt, cancel: cancel}
+	b.open[x] = revocable{route: rt, cancel: cancel}
 	b.mu.Unlock()
 	defer func() {
 		b.mu.Lock()

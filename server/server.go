@@ -17,6 +17,7 @@ import (
 
 	"paxos/internal/base/scratch"
 	"paxos/internal/core/health"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/logger"
@@ -31,9 +32,9 @@ type Server struct {
 	id         []byte   // the response to GET /server_id
 	cluster    []string // the value of the header Paxos-Cluster
 	started    time.Time
-	token      secret
-	adminToken secret
-	readToken  secret
+	token      bearer.Tokens
+	adminToken bearer.Tokens
+	readToken  bearer.Tokens
 	bearers    bearers
 	browsers   *browser.Guard // checks the requests that need no token
 	public     bool           // see Options.PublicReads
@@ -85,7 +86,7 @@ func New(o Options) *Server {
 	s.log, s.logOwner = logger.Queued(logger.Choose(o.Log, o.Logger))
 	s.id = strconv.AppendQuote(nil, cmp.Or(o.ServerID, NewServerID()))
 	s.cluster, s.started = []string{o.Engine.Status().Cluster.String()}, time.Now()
-	s.bearers.open = make(map[*exchange]bearer)
+	s.bearers.open = make(map[*exchange]revocable)
 	s.SetToken(o.Token)
 	s.SetAdminToken(o.AdminToken)
 	s.SetReadToken(o.ReadToken)
@@ -121,19 +122,19 @@ func (s *Server) names() (hosts []string) {
 
 // SetToken replaces Options.Token. It breaks off the open requests whose token is no longer valid.
 func (s *Server) SetToken(token string) {
-	s.token.set(token)
+	s.token.Set(token)
 	s.endRevoked()
 }
 
 // SetAdminToken is SetToken for Options.AdminToken.
 func (s *Server) SetAdminToken(token string) {
-	s.adminToken.set(token)
+	s.adminToken.Set(token)
 	s.endRevoked()
 }
 
 // SetReadToken is SetToken for Options.ReadToken.
 func (s *Server) SetReadToken(token string) {
-	s.readToken.set(token)
+	s.readToken.Set(token)
 	s.endRevoked()
 }
 
@@ -216,7 +217,7 @@ type Options struct {
 	// ReloadFailing, if set, reports whether the program has failed to reload its tokens or
 	// certificates. Each scrape calls it for the metric paxos_reload_failing.
 	ReloadFailing func() bool
-	// Peer, if set, handles GET /peer. It receives the connection's original ResponseWriter.
+	// Peer, if set, handles GET /peer, and checks its token. It receives the connection's original ResponseWriter.
 	Peer http.Handler
 	// PeerStatus, if set, returns the state of the connections to the other members.
 	PeerStatus func() []PeerStatus

@@ -1,51 +1,10 @@
 package server
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
 	"net/http"
-	"strings"
-	"sync/atomic"
 
 	"paxos/internal/sys/httpx/browser"
 )
-
-// secret is a set of bearer tokens that can be replaced while requests are checked. The zero value requires none.
-type secret struct {
-	sums atomic.Pointer[[][sha256.Size]byte]
-}
-
-// set replaces the tokens by the lines of a text. Only the empty string ends the need for a token.
-func (t *secret) set(lines string) {
-	if lines == "" {
-		t.sums.Store(nil)
-		return
-	}
-	var sums [][sha256.Size]byte
-	for line := range strings.Lines(lines) {
-		if token := strings.TrimSpace(line); token != "" {
-			sums = append(sums, sha256.Sum256([]byte(token)))
-		}
-	}
-	t.sums.Store(&sums)
-}
-
-func (t *secret) required() bool { return t.sums.Load() != nil }
-
-// sentWith reports whether r has one of the tokens. It compares in constant time.
-func (t *secret) sentWith(r *http.Request) bool {
-	sums := t.sums.Load()
-	if sums == nil {
-		return false
-	}
-	scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	sum := sha256.Sum256([]byte(strings.TrimLeft(given, " ")))
-	matches := 0
-	for _, want := range *sums {
-		matches += subtle.ConstantTimeCompare(sum[:], want[:])
-	}
-	return strings.EqualFold(scheme, "Bearer") && matches > 0
-}
 
 // access is what the token of a request permits. Each level includes the lower ones.
 type access int
@@ -59,11 +18,11 @@ const (
 
 func (s *Server) accessOf(r *http.Request) access {
 	switch {
-	case s.adminToken.sentWith(r):
+	case s.adminToken.SentWith(r):
 		return accessAdmin
-	case s.token.sentWith(r):
+	case s.token.SentWith(r):
 		return accessWrite
-	case s.readToken.sentWith(r):
+	case s.readToken.SentWith(r):
 		return accessRead
 	}
 	return accessNone
@@ -72,7 +31,7 @@ func (s *Server) accessOf(r *http.Request) access {
 // accessFor returns the access that permits a route.
 func (s *Server) accessFor(rt *route) access {
 	switch {
-	case rt.admin && s.adminToken.required():
+	case rt.admin && s.adminToken.Required():
 		return accessAdmin
 	case rt.public, rt.stats:
 		return accessRead
@@ -81,7 +40,7 @@ func (s *Server) accessFor(rt *route) access {
 }
 
 // requiresToken reports whether requests other than the administrative ones need a token.
-func (s *Server) requiresToken() bool { return s.token.required() || s.readToken.required() }
+func (s *Server) requiresToken() bool { return s.token.Required() || s.readToken.Required() }
 
 // readsPublicly reports whether r is an anonymous request to a server with public reads.
 func (s *Server) readsPublicly(r *http.Request) bool {

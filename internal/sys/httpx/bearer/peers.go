@@ -1,0 +1,48 @@
+package bearer
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"paxos/internal/sys/httpx/response"
+)
+
+// peerHeaders carry the tokens of a peer. Proxies refuse a request that repeats Authorization.
+var peerHeaders = [...]string{"Authorization", "Paxos-Authorization"}
+
+// ErrPeerToken is returned on both sides of a request that is refused for its token.
+var ErrPeerToken = errors.New("wrong token")
+
+// Send adds the first two tokens to the header of a request to a peer.
+func Send(h http.Header, tokens []string) {
+	for i, token := range tokens[:min(len(tokens), len(peerHeaders))] {
+		h.Set(peerHeaders[i], "Bearer "+token)
+	}
+}
+
+// CheckPeer returns an error unless a peer has sent one of the accepted tokens, or there are none.
+func CheckPeer(r *http.Request, accepted []string) error {
+	if len(accepted) == 0 {
+		return nil
+	}
+	var tokens Tokens
+	tokens.Set(strings.Join(accepted, "\n"))
+	for _, name := range peerHeaders {
+		if tokens.match(r.Header.Get(name)) {
+			return nil
+		}
+	}
+	const remedy = "give all nodes the same token files (Options.Token)"
+	if r.Header.Get(peerHeaders[0]) == "" {
+		return fmt.Errorf("%w: none was sent; %s; while some run release 0.7 or earlier, start the others with --insecure (Options.Insecure)", ErrPeerToken, remedy)
+	}
+	return fmt.Errorf("%w: %s", ErrPeerToken, remedy)
+}
+
+// RefusePeer answers a request that CheckPeer has refused.
+func RefusePeer(w http.ResponseWriter, err error) {
+	w.Header().Set("WWW-Authenticate", "Bearer")
+	response.Refuse(w, http.StatusUnauthorized, "unauthorized", err.Error())
+}
