@@ -61,3 +61,25 @@ func TestWithATokenPagesMayDoEverything(t *testing.T) {
 		}
 	})
 }
+
+// A page whose name resolves to the server's address must not read a list that only the user's network reaches.
+func TestOnlyPublicReadsTakeAnUnknownNameFromABrowser(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			address string
+			options Options
+			want    int
+		}{
+			{"192.0.2.1:0", Options{}, 403},
+			{"192.0.2.1:0", Options{AdminToken: "secret"}, 403},
+			{"192.0.2.1:0", Options{Token: "secret", PublicReads: true}, 200},
+			{"127.0.0.1:0", Options{Token: "secret", PublicReads: true}, 401},
+		} {
+			c.options.Engine = servertest.New()
+			f := serveAt(t, c.address, c.options)
+			if code, _, answer := f.call("GET", "/v1/list", "", "Accept-Language: en", "Host: page.example"); code != c.want {
+				t.Errorf("%+v: %d %s", c, code, answer)
+			}
+		}
+	})
+}

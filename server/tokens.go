@@ -66,7 +66,7 @@ func (s *Server) authorizeRoute(rt *route, r *http.Request) error {
 		return forbidden(needsAdmin)
 	case has == accessRead:
 		return forbidden("this token permits only reads: send the token in the servers' --token-file")
-	case rt.public && s.readsPublicly(r) && s.browsers.Check(r) == nil:
+	case rt.public && s.readsPublicly(r) && s.browsers.CheckPublic(r) == nil:
 		return nil
 	case s.requiresToken():
 		return unauthorized("valid bearer token required")

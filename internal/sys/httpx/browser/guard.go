@@ -48,12 +48,21 @@ func (g *Guard) Check(r *http.Request) error {
 	if r.Header.Get("Sec-Fetch-Mode") != "" {
 		return nil
 	}
-	if (changes || onLoopback(r)) && !g.known(r.Host) {
+	if !g.known(r.Host) {
 		return fmt.Errorf("a browser sent this to %.80q, which is not known as a name of this server: use its IP address, its name in the cluster file, or HTTPS", r.Host)
 	}
 	// Old browsers do not send Origin with a form.
 	if changes && r.Header.Get("Origin") == "" && plainForm(r.Header.Get("Content-Type")) {
 		return fmt.Errorf("a browser sent this without saying for what page: send Content-Type: application/json")
+	}
+	return nil
+}
+
+// CheckPublic is Check for a read that is open to all hosts that reach the server. Those that
+// need the user's browser for it, because the request has arrived at a loopback address, are still refused.
+func (g *Guard) CheckPublic(r *http.Request) error {
+	if address, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); address != nil && address.IP.IsLoopback() {
+		return g.Check(r)
 	}
 	return nil
 }
@@ -74,13 +83,6 @@ func bare(host string) string {
 		host = h
 	}
 	return strings.TrimSuffix(strings.Trim(host, "[]"), ".")
-}
-
-// onLoopback reports whether the request arrived at a loopback address. Other
-// hosts can reach any other address directly, without the user's browser.
-func onLoopback(r *http.Request) bool {
-	address, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
-	return address != nil && address.IP.IsLoopback()
 }
 
 // plainForm reports whether a page can send the content

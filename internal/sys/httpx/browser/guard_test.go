@@ -46,6 +46,7 @@ func TestPagesOfOthersAreRefused(t *testing.T) {
 		{"a name that resolves to an address of the network", request("POST", "page.example:5000", outside, language, "Origin: http://page.example:5000"), "IP address"},
 		{"a name that looks like one of ours", request("POST", "n1.example.page.example:5000", loopback, language, "Origin: http://n1.example.page.example:5000"), "IP address"},
 		{"a name that resolves to loopback, reading", request("GET", "page.example:5000", loopback, language), "IP address"},
+		{"a name that resolves to the network, reading", request("GET", "page.example:5000", outside, language), "IP address"},
 		{"the same, with a header that the page has emptied", request("GET", "page.example:5000", loopback, "Accept-Language: "), "IP address"},
 		{"an old browser's form", request("POST", "127.0.0.1:5000", loopback, language, form), "application/json"},
 		{"an old browser's form without a type", request("POST", "127.0.0.1:5000", loopback, language), "application/json"},
@@ -74,7 +75,7 @@ func TestEverythingElseIsAllowed(t *testing.T) {
 		"a page at the name of a container":      request("POST", "list-1:5000", outside, language, "Origin: http://list-1:5000"),
 		"a page at the name of the machine":      request("POST", machine, outside, language, "Origin: http://"+machine),
 		"a page at an IPv6 address":              request("POST", "[::1]:5000", net.IPv6loopback, language, "Origin: http://[::1]:5000"),
-		"a browser that reads over the network":  request("GET", "monitoring.example:9100", outside, language),
+		"a browser that reads over the network":  request("GET", "n1.example:9100", outside, language),
 		"a browser that reads on this host":      request("GET", "localhost:9100", loopback, language),
 		"an old browser that sends JSON":         request("POST", "127.0.0.1:5000", loopback, language, "Content-Type: application/json; charset=utf-8"),
 		"Prometheus, by any name, over loopback": request("GET", "monitoring.example:9100", loopback, "Accept: text/plain"),
@@ -82,6 +83,15 @@ func TestEverythingElseIsAllowed(t *testing.T) {
 		if err := guard.Check(r); err != nil {
 			t.Errorf("%s: %v", what, err)
 		}
+	}
+}
+
+func TestAPublicReadIsCheckedOnlyOnLoopback(t *testing.T) {
+	if err := guard.CheckPublic(request("GET", "alias.example:5000", outside, language)); err != nil {
+		t.Errorf("over the network: %v", err)
+	}
+	if guard.CheckPublic(request("GET", "page.example:5000", loopback, language)) == nil {
+		t.Error("a page of another site reads what only this host can reach")
 	}
 }
 
