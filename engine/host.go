@@ -41,6 +41,8 @@ type HostOptions struct {
 	// These are for all groups, and as in Options.
 	Listener          net.Listener
 	Dial              func(ctx context.Context, address string) (net.Conn, error)
+	Token             string
+	Insecure          bool
 	ServeTLS, DialTLS *tls.Config
 	GetDialTLS        func() *tls.Config
 	Logger            *slog.Logger
@@ -81,7 +83,7 @@ const groupSegmentBytes = 1 << 20
 // StartHost starts a Host without groups. The caller must Stop it.
 func StartHost(o HostOptions) (*Host, error) {
 	h := &Host{engines: make(map[string]*Engine), named: make(map[string]*Engine), options: Options{
-		Dir: o.Dir, Self: o.Self, Listener: o.Listener, Dial: o.Dial,
+		Dir: o.Dir, Self: o.Self, Listener: o.Listener, Dial: o.Dial, Token: o.Token, Insecure: o.Insecure,
 		ServeTLS: o.ServeTLS, DialTLS: o.DialTLS, GetDialTLS: o.GetDialTLS, Logger: o.Logger, Log: o.Log,
 	}}
 	h.empty, h.endEmpty = context.WithCancel(context.Background())
@@ -104,7 +106,7 @@ func StartHost(o HostOptions) (*Host, error) {
 	}
 	h.connections = shared.New(shared.Options{
 		Self: h.options.Self, Log: h.options.Log, Dial: byName(h.dialPeer), DialBack: h.options.dialBack(h.peers, h.dialPeer),
-		Header: http.Header{formatHeader: {format}}, AddHeader: h.introduce, Authorize: h.authorizePeer,
+		Header: http.Header{formatHeader: {format}}, AddHeader: h.options.withTokens(h.introduce), Authorize: h.authorizePeer,
 	})
 	go func() {
 		if err := h.peers.serve(http.HandlerFunc(h.servePeer), h.options.Log); err != nil {
@@ -120,7 +122,7 @@ func StartHost(o HostOptions) (*Host, error) {
 
 // Start starts this host's node of a group, like the function Start. The name of the group is also that
 // of its folder and its cluster, and appears in logs and metrics. It must be the same on all hosts, never
-// change, and never be used for another group. In o, Cluster, Name, Mount, Machine and the fields that
+// change, and never be used for another group. In o, Cluster, Name, Mount, Machine, GetTokens and the fields that
 // HostOptions also has must not be set.
 func (h *Host) Start(ctx context.Context, group string, m Machine, o Options) (*Engine, error) {
 	if err := h.complete(group, m, &o); err != nil {
@@ -155,11 +157,14 @@ func (h *Host) complete(group string, m Machine, o *Options) error {
 		return optionsError{errors.New("that is the folder of the journal; choose another name")}
 	case o.Dir != "" || o.Self != "" || o.Listener != nil || o.Dial != nil || o.ServeTLS != nil || o.DialTLS != nil || o.GetDialTLS != nil || o.Logger != nil || o.Log != nil:
 		return optionsError{errors.New("the fields Dir, Self, Listener, Dial, TLS, Logger and Log belong to HostOptions")}
-	case o.Cluster != "" || o.Name != "" || o.Mount || o.Machine != nil:
-		return optionsError{errors.New("the fields Cluster, Name, Mount and Machine must not be set in Options")}
+	case o.Token != "" || o.Insecure:
+		return optionsError{errors.New("the fields Token and Insecure belong to HostOptions")}
+	case o.Cluster != "" || o.Name != "" || o.Mount || o.Machine != nil || o.GetTokens != nil:
+		return optionsError{errors.New("the fields Cluster, Name, Mount, Machine and GetTokens must not be set in Options")}
 	}
 	o.Dir, o.Self, o.Dial = filepath.Join(h.options.Dir, group), h.options.Self, h.options.Dial
 	o.ServeTLS, o.DialTLS, o.GetDialTLS, o.Log = h.options.ServeTLS, h.options.DialTLS, h.options.GetDialTLS, h.options.Log
+	o.Token, o.Insecure = h.options.Token, h.options.Insecure
 	o.Cluster, o.Name, o.Mount, o.Machine, o.host = group, group, true, m, h
 	h.starting.Add(1)
 	return nil
@@ -221,7 +226,7 @@ func (h *Host) servePeer(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := h.options.authorize(r); err != nil { // first: others must not learn which groups exist
-		http.Error(w, err.Error(), http.StatusForbidden)
+		refusePeer(w, err)
 		return
 	}
 	h.mu.Lock()

@@ -86,11 +86,23 @@ type Options struct {
 	// nil: TCP. It must return when ctx ends. With DialTLS or GetDialTLS, the engine encrypts
 	// the connection. It gets only the addresses of members, so the engine does not bypass a stale DNS entry.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Token is a secret that all nodes share, such as the output of "paxos keygen". The node sends it with each request
+	// to PeerPath, and refuses requests without it. It may have several lines, to replace a token: the node sends
+	// the first one, and accepts each. Only TLS protects it from a host that reads the traffic or takes a member's address.
+	//
+	// A node that other hosts can reach needs a Token or ClientCAs, or else Start fails. What counts is the address
+	// of Listener, or without one Self. If a node has both, its callers need both.
+	Token string
+	// GetTokens, if set, is called for each request and replaces Token, so that tokens can change while the
+	// node runs. It returns up to two tokens to send, and those of which a caller must send one.
+	GetTokens func() (send, accept []string)
+	// Insecure lets any host that reaches the node take part, and destroy all data. Start then needs no secret,
+	// and the node sends its token, but requires none. ClientCAs still apply.
+	Insecure bool
 	// ServeTLS, if set, applies to the listener, and DialTLS to connections to the other
 	// nodes. If ServeTLS, or the result of its GetConfigForClient, has ClientCAs, the other nodes must
 	// present a certificate signed by one of these. The engine verifies that itself, also with Mount;
-	// the ClientAuth of the listener must request a certificate. Without ClientCAs, any process that
-	// can reach the port can take part and destroy all data. Start copies both configurations, so
+	// the ClientAuth of the listener must request a certificate. Start copies both configurations, so
 	// they may be the same, and be shared with the program's server if that begins to serve after Start.
 	ServeTLS, DialTLS *tls.Config
 	// GetDialTLS, if set, is called for each connection to another node
@@ -171,6 +183,8 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, errors.New("Options.JoinLater: want neither Init nor a Host")
 	case o.Preloaded && o.Init && (o.Machine == nil || o.Join || len(first) > 1):
 		return nil, errors.New("Options.Preloaded: want a Machine and no other node in Peers; add the others with AddMember")
+	case o.Token != "" && !validTokens(o.Token):
+		return nil, errors.New(`Options.Token: want one word of printable ASCII characters on each line, such as the output of "paxos keygen"`)
 	case o.Witness && o.Machine != nil:
 		return nil, errors.New("Options.Witness with a Machine: a witness has no state")
 	case o.Witness && o.Init:
@@ -199,6 +213,9 @@ func (o *Options) complete() (config.Servers, error) {
 	// These are copies: net/http modifies a configuration that the program shares with its server.
 	o.ServeTLS = connections.WithoutHTTP2(o.ServeTLS)
 	o.DialTLS = connections.WithoutHTTP2(o.DialTLS)
+	if err := o.checkExposure(); err != nil {
+		return nil, err
+	}
 	o.caller = new(discovery.Caller)
 	o.Log, o.logOwner = logger.Queued(logger.Choose(o.Log, o.Logger))
 	return first, nil
@@ -254,6 +271,7 @@ func (o *Options) discovery() discovery.Options {
 		Patient: o.JoinLater,
 		Caller:  o.caller,
 		Log:     o.Log,
+		Tokens:  o.tokens,
 		Dial:    byName(o.dialAt),
 	}
 }

@@ -135,7 +135,7 @@ func (e *Engine) PeerHandler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !e.hasJoined() {
 			if err := e.options.authorize(r); err != nil {
-				http.Error(w, err.Error(), http.StatusForbidden)
+				refusePeer(w, err)
 				return
 			}
 			if !browser.Sent(r) {
@@ -150,7 +150,7 @@ func (e *Engine) PeerHandler() http.Handler {
 				return
 			}
 			if err := e.options.authorize(r); err != nil {
-				http.Error(w, err.Error(), http.StatusForbidden)
+				refusePeer(w, err)
 				return
 			}
 			e.members.ServeHTTP(w, r)

@@ -18,13 +18,28 @@ import (
 // its certificate leads to one of them. What the server has verified does not count: with Mount, it
 // may also trust the authority of the program's users.
 
-// authorize returns an error if a peer's request must be refused.
-func (o *Options) authorize(r *http.Request) error {
+// checkCertificate returns an error if the certificate of a peer's request must be
+// refused. required reports whether nodes need one.
+func (o *Options) checkCertificate(r *http.Request) (required bool, err error) {
+	configs, err := o.peerConfigs(r)
+	if err != nil {
+		return false, err
+	}
+	for _, config := range configs {
+		if err := connections.VerifyPeer(r.TLS, config); err != nil {
+			return true, err
+		}
+	}
+	return len(configs) > 0 && configs[0].ClientCAs != nil, nil
+}
+
+// peerConfigs returns the configurations that a request must satisfy. The first one is that for nodes.
+func (o *Options) peerConfigs(r *http.Request) (configs []*tls.Config, err error) {
 	if o.ServeTLS == nil {
-		return nil
+		return nil, nil
 	}
 	if o.ServeTLS.GetConfigForClient == nil {
-		return connections.VerifyPeer(r.TLS, o.ServeTLS)
+		return []*tls.Config{o.ServeTLS}, nil
 	}
 	// The caller chooses the server name, and may choose one that is meant for users. So
 	// it must also satisfy the configuration for the name that nodes use.
@@ -37,16 +52,14 @@ func (o *Options) authorize(r *http.Request) error {
 	for _, name := range slices.Compact(names) {
 		config, err := configForClient(o.ServeTLS, &tls.Config{ServerName: name, NextProtos: dial.NextProtos}, r)
 		if err != nil {
-			return fmt.Errorf("ServeTLS.GetConfigForClient for %q: %w", name, err)
+			return nil, fmt.Errorf("ServeTLS.GetConfigForClient for %q: %w", name, err)
 		}
 		if config == nil || config.ClientCAs == nil {
 			config = o.ServeTLS
 		}
-		if err := connections.VerifyPeer(r.TLS, config); err != nil {
-			return err
-		}
+		configs = append(configs, config)
 	}
-	return nil
+	return configs, nil
 }
 
 var errHandshakeEnded = errors.New("the handshake has ended")

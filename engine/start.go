@@ -28,6 +28,8 @@ import (
 // is still in a call by then, the store remains locked until that returns. The caller must Stop the
 // Engine.
 //
+// A node that other hosts can reach needs a secret; see Options.Token.
+//
 // Errors are ErrNotMember, ErrMachine, those of the store (ErrNoStore,
 // ErrWrongStore, ErrLocked, ErrDamaged, ErrDiverged), and those of listening.
 func Start(ctx context.Context, o Options) (*Engine, error) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/internal/sys/httpx/response"
 	"paxos/protocol"
 )
@@ -62,7 +63,9 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 		return 0, &refusal{http.StatusMethodNotAllowed, "method_not_allowed", "peers must connect with GET"}
 	}
 	if authorize := t.options.Authorize; authorize != nil {
-		if err := authorize(r); err != nil {
+		if err := authorize(r); errors.Is(err, bearer.ErrPeerToken) {
+			return 0, &refusal{http.StatusUnauthorized, "unauthorized", err.Error()}
+		} else if err != nil {
 			return 0, &refusal{http.StatusForbidden, "forbidden", err.Error()}
 		}
 	}
@@ -80,12 +83,10 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 	if got, own := r.Header.Get(receiverHeader), t.options.Self.ID.String(); got != "" && got != own {
 		return 0, &refusal{http.StatusForbidden, "other_server", fmt.Sprintf("this is server %s, not %.40q: check the address", own, got)}
 	}
-	text := r.Header.Get(senderHeader)
-	n, err := strconv.ParseUint(text, 10, 32)
-	from := protocol.NodeID(n)
+	from := senderOf(r)
 	switch {
-	case err != nil || !from.Valid():
-		return 0, &refusal{http.StatusBadRequest, "bad_request", fmt.Sprintf("%s: %.40q is not a server's id", senderHeader, text)}
+	case !from.Valid():
+		return 0, &refusal{http.StatusBadRequest, "bad_request", fmt.Sprintf("%s: %.40q is not a server's id", senderHeader, r.Header.Get(senderHeader))}
 	case from == t.options.Self.ID:
 		return 0, &refusal{http.StatusForbidden, "own_id", fmt.Sprintf("%s is this server's own id", from)}
 	case t.peer(from) == nil:
@@ -94,6 +95,15 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 		return 0, &refusal{http.StatusForbidden, "forbidden", fmt.Sprintf("no member has reached this server by its name within %v: check its DNS entry, and that its store is not a copy", nameLifetime)}
 	}
 	return from, nil
+}
+
+// senderOf returns the id that the sender of a request claims, or 0.
+func senderOf(r *http.Request) protocol.NodeID {
+	n, err := strconv.ParseUint(r.Header.Get(senderHeader), 10, 32)
+	if err != nil {
+		return 0
+	}
+	return protocol.NodeID(n)
 }
 
 func hasToken(h http.Header, name, token string) bool {
@@ -108,13 +118,20 @@ func hasToken(h http.Header, name, token string) bool {
 }
 
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, no *refusal) {
+	log := t.options.Log
+	if p := t.peer(senderOf(r)); p != nil && no.status == http.StatusUnauthorized {
+		p.noteWrongToken()
+		log = p.log
+	}
 	if no.status != http.StatusServiceUnavailable {
-		t.warnings.Warn(t.options.Log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "code", no.code, "reason", no.message)
+		t.warnings.Warn(log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "code", no.code, "reason", no.message)
 	}
 	if r.ContentLength != 0 { // otherwise the HTTP server waits for the body before it responds
 		_ = http.NewResponseController(w).SetReadDeadline(time.Now())
 	}
 	switch no.status {
+	case http.StatusUnauthorized:
+		w.Header().Set("WWW-Authenticate", "Bearer")
 	case http.StatusMethodNotAllowed:
 		w.Header().Set("Allow", http.MethodGet)
 	case http.StatusUpgradeRequired:

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/httpx/response"
 	"paxos/internal/sys/system"
@@ -106,6 +107,9 @@ func (p *peer) upgrade(conn net.Conn, r *route) error {
 		return fmt.Errorf("waiting for the upgrade: %w", err)
 	}
 	defer answer.Body.Close()
+	if answer.StatusCode == http.StatusUnauthorized {
+		return fmt.Errorf("refused: %s: %w", answer.Status, bearer.ErrPeerToken)
+	}
 	if answer.StatusCode != http.StatusSwitchingProtocols || answer.Proto != "HTTP/1.1" { // only 1.1 has upgrades
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10)) // use the text read so far
 		return fmt.Errorf("refused: %s: %s", answer.Status, strings.TrimSpace(string(text)))

@@ -32,6 +32,7 @@
 // The sender must wait for the response. Any other status is a refusal, with an error in JSON:
 //
 //	400 bad_request         a malformed id, a body
+//	401 unauthorized        refused by the Authorize of package engine, for its token
 //	403 forbidden           refused by Authorize
 //	403 other_cluster       the server belongs to another cluster
 //	403 other_server        the connection is for another server; the header may be missing

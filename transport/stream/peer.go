@@ -42,6 +42,7 @@ type peer struct {
 	lostDatagrams uint64
 	links         uint64 // number of connections so far
 	lastError     string
+	wrongToken    bool // one side has refused the other's token since the last attempt to connect
 
 	lastHeader http.Header    // of its last connection to this server; guarded by Transport.mu
 	offer      netip.AddrPort // in lastHeader, if valid; guarded by Transport.mu
@@ -123,7 +124,15 @@ func (p *peer) attach(l *link) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.link, p.lastError = l, ""
+	p.wrongToken = false
 	p.links++
+}
+
+// noteWrongToken records that a request in the peer's name was refused for its token.
+func (p *peer) noteWrongToken() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.wrongToken = true
 }
 
 // detach closes the connection and drops the queue. It returns the first error of the connection.
@@ -186,7 +195,7 @@ func (p *peer) status() PeerStatus {
 	defer p.mu.Unlock()
 	return PeerStatus{
 		ID: p.id, Address: p.address, Connected: p.link != nil, QueuedBytes: p.queued,
-		Shed: p.lostDatagrams, Reconnects: max(p.links, 1) - 1, LastError: p.lastError,
+		Shed: p.lostDatagrams, Reconnects: max(p.links, 1) - 1, LastError: p.lastError, WrongToken: p.wrongToken,
 	}
 }
 

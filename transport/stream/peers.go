@@ -20,6 +20,7 @@ type PeerStatus struct {
 	Shed        uint64 // datagrams lost on this server, not in the network
 	Reconnects  uint64 // connections after the first one
 	LastError   string // why the last connection closed or failed; "" while connected
+	WrongToken  bool   // a connection is missing, because one side refuses the other's token
 }
 
 // SetPeers sets the other servers and their addresses (host:port). Peers that are no longer
@@ -83,6 +84,7 @@ func (t *Transport) Peers() []PeerStatus {
 		t.mu.Lock()
 		s.Heard = t.accepted[p.id] != nil
 		t.mu.Unlock()
+		s.WrongToken = s.WrongToken && !(s.Connected && s.Heard) // any host can send a wrong token in a peer's name
 		all = append(all, s)
 	}
 	return all

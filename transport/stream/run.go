@@ -2,17 +2,20 @@ package stream
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"time"
 
 	"paxos/internal/base/rtt"
+	"paxos/internal/sys/httpx/bearer"
 )
 
 // run keeps the peer connected until ctx ends.
 func (p *peer) run(ctx context.Context) {
 	pauses := 0
 	failures := 0
+	wasRefused := false
 	for {
 		began, atOnce := time.Now(), false
 		l, err := p.reach(ctx)
@@ -29,8 +32,11 @@ func (p *peer) run(ctx context.Context) {
 		}
 		p.mu.Lock()
 		p.lastError = err.Error()
+		p.wrongToken = errors.Is(err, bearer.ErrPeerToken)
+		newlyRefused := p.wrongToken && !wasRefused // the first failure may have been that the peer was down
+		wasRefused = p.wrongToken
 		p.mu.Unlock()
-		if failures++; failures == 1 {
+		if failures++; failures == 1 || newlyRefused {
 			p.log.Warn("a peer is not connected; retrying", "error", err)
 		}
 		if !atOnce {

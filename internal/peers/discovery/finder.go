@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/meeting"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/node"
 	"paxos/protocol"
 )
@@ -66,6 +67,7 @@ type finder struct {
 	caller     *Caller
 	awaitsCall bool // there are no such peers, and that is not an error
 	log        hclog.Logger
+	tokens     func() (send, accept []string) // may be nil
 	client     *http.Client
 	extended   atomic.Int64 // the time for an answer, if the last requests have shown that patience.Answer is too short
 }
@@ -84,8 +86,9 @@ func newFinder(o Options, p *Identity) *finder {
 	}
 	return &finder{
 		patience: UsualPatience, identity: p, known: slices.Clone(o.Peers),
-		caller: o.Caller, awaitsCall: o.awaitsCall(), log: o.Log,
-		client: &http.Client{Transport: transport},
+		caller: o.Caller, awaitsCall: o.awaitsCall(), log: o.Log, tokens: o.Tokens,
+		// A redirect would take the tokens to a host that is not a member.
+		client: &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }},
 	}
 }
 
@@ -224,6 +227,10 @@ func (s *finder) request(ctx context.Context, address, header, value string) (*h
 	}
 	request.Header.Set(ClusterHeader, s.identity.Cluster.String())
 	s.identity.Introduce(request.Header)
+	if s.tokens != nil {
+		tokens, _ := s.tokens()
+		bearer.Send(request.Header, tokens)
+	}
 	if id := s.identity.memberAt(address); id != 0 {
 		request.Header.Set(receiverHeader, id.String())
 	}
@@ -248,6 +255,8 @@ func (s *finder) askOne(ctx context.Context, address, header, value string) (m m
 		return m, fmt.Errorf("%s: %w", address, err)
 	case response.StatusCode == http.StatusTooManyRequests:
 		return m, fmt.Errorf("%s %w", address, errBusy)
+	case response.StatusCode == http.StatusUnauthorized:
+		return m, fmt.Errorf("%s: %w", address, bearer.ErrPeerToken)
 	case response.StatusCode != http.StatusOK:
 		return m, fmt.Errorf("%s: %s: %.200s", address, response.Status, body)
 	}

@@ -19,6 +19,7 @@ import (
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/list"
 	"paxos/node"
@@ -285,6 +286,8 @@ func (f *Founder) describe(answers []peerAnswer) string {
 		switch card := a.card(f.options.Self); {
 		case f.isNew(&a):
 			continue
+		case errors.Is(a.err, bearer.ErrPeerToken):
+			reason = "refuses this server for a " + bearer.ErrPeerToken.Error()
 		case a.err != nil:
 			reason = fmt.Sprintf("does not answer (%v): start it, or correct the cluster file", a.err)
 		case card.New, !f.options.mayJoin(a.Cluster), !card.HasList() && !slices.Equal(a.First, f.own.First):

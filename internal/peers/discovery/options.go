@@ -29,6 +29,8 @@ type Options struct {
 	Caller *Caller
 	// Log reports why a Patient node still waits.
 	Log hclog.Logger
+	// Tokens is like engine.Options.GetTokens; nil: requests carry no token.
+	Tokens func() (send, accept []string)
 	// Dial connects to another node, with TLS if that is configured.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 }

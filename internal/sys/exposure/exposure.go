@@ -36,6 +36,22 @@ func (p Protection) CheckListener(bound net.Addr) error {
 	return p.CheckAddress(bound.String())
 }
 
+// CheckBind is CheckListener for a process that has not bound its address yet. Only listen knows
+// where a name leads, so a name is tried with a free port, on which nothing is accepted.
+func (p Protection) CheckBind(address string, listen func(address string) (net.Listener, error)) error {
+	refusal := p.CheckAddress(address)
+	host, _, _ := net.SplitHostPort(address)
+	if _, err := netip.ParseAddr(host); refusal == nil || host == "" || err == nil {
+		return refusal
+	}
+	l, err := listen(net.JoinHostPort(host, "0"))
+	if err != nil {
+		return refusal
+	}
+	defer l.Close()
+	return p.check(address, p.CheckListener(l.Addr()) == nil)
+}
+
 // CheckInterface returns an error if the process must not use a network interface.
 // One that does not exist yet is not the loopback interface.
 func (p Protection) CheckInterface(name string) error {

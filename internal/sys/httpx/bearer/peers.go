@@ -13,7 +13,7 @@ import (
 var peerHeaders = [...]string{"Authorization", "Paxos-Authorization"}
 
 // ErrPeerToken is returned on both sides of a request that is refused for its token.
-var ErrPeerToken = errors.New("wrong token")
+var ErrPeerToken = errors.New("wrong token: give all nodes the same token files (Options.Token)")
 
 // Send adds the first two tokens to the header of a request to a peer.
 func Send(h http.Header, tokens []string) {
@@ -34,11 +34,10 @@ func CheckPeer(r *http.Request, accepted []string) error {
 			return nil
 		}
 	}
-	const remedy = "give all nodes the same token files (Options.Token)"
 	if r.Header.Get(peerHeaders[0]) == "" {
-		return fmt.Errorf("%w: none was sent; %s; while some run release 0.7 or earlier, start the others with --insecure (Options.Insecure)", ErrPeerToken, remedy)
+		return fmt.Errorf("%w; this one has sent none: if it runs release 0.7 or earlier, start the others with --insecure (Options.Insecure) until it is upgraded", ErrPeerToken)
 	}
-	return fmt.Errorf("%w: %s", ErrPeerToken, remedy)
+	return ErrPeerToken
 }
 
 // RefusePeer answers a request that CheckPeer has refused.

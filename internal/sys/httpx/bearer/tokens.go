@@ -28,6 +28,11 @@ func (t *Tokens) Set(lines string) {
 	t.sums.Store(&sums)
 }
 
+// Valid reports whether a token has only printable ASCII characters, and no space.
+func Valid(token string) bool {
+	return !strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
 // Required reports whether there are tokens.
 func (t *Tokens) Required() bool { return t.sums.Load() != nil }
 
