@@ -91,6 +91,12 @@ func main() {
 	peers := flag.String("peers", "", "all servers' HOST:PORT, separated by commas")
 	dir := flag.String("dir", "", "folder of the store")
 	first := flag.Bool("init", false, "make the store: at the very first start only")
+	var token string
+	flag.Func("token-file", "`file` with the token that clients and the other servers must send", func(path string) (err error) {
+		token, err = readToken(path)
+		return err
+	})
+	insecure := flag.Bool("insecure", os.Getenv("PAXOS_INSECURE") == "true", "listen beyond loopback without a token, and require none from the other servers")
 	flag.Parse()
 	signal.Ignore(syscall.SIGHUP) // keep running when the terminal closes
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
@@ -98,7 +104,7 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	if err := os.MkdirAll(*dir, 0o755); err != nil {
+	if err := os.MkdirAll(*dir, 0o750); err != nil {
 		log.Fatal("--dir: ", err)
 	}
 	state, err := openStore(filepath.Join(*dir, "kv.db"), 1<<30) // address space, not memory
@@ -108,15 +114,16 @@ func main() {
 	e, err := engine.Start(ctx, engine.Options{
 		Self: *listen, Peers: strings.Split(*peers, ","), Dir: *dir, Init: *first,
 		Machine: state, Mount: true, Listener: listener, Log: hclog.Default(),
+		Token: token, Insecure: *insecure,
 	})
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, method := range []string{"GET ", "PUT ", "DELETE "} { // GET also matches HEAD
-		http.Handle(method+"/kv/{key...}", server{e, state})
+		http.Handle(method+"/kv/{key...}", requireToken(token, server{e, state}))
 	}
-	http.Handle(engine.PeerPath, e.PeerHandler())
-	http.Handle("GET "+engine.BackupPath, e.BackupHandler())
+	http.Handle(engine.PeerPath, e.PeerHandler()) // it checks the token itself
+	http.Handle("GET "+engine.BackupPath, requireToken(token, e.BackupHandler()))
 	web := &http.Server{ReadTimeout: 5 * time.Second, IdleTimeout: 10 * time.Second}
 	listener = netutil.LimitListener(listener, 800) // leaves files for the store
 	go func() {

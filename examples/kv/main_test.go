@@ -174,3 +174,37 @@ func TestAnAddressThatIsTakenIsAFailure(t *testing.T) {
 		t.Errorf("got %v:\n%s", err, out)
 	}
 }
+
+func TestWithATokenEveryPathNeedsIt(t *testing.T) {
+	addresses, err := servers.FreeAddresses(1)
+	must(t, err)
+	file := filepath.Join(t.TempDir(), "token")
+	withFile := func(text string) *exec.Cmd {
+		must(t, os.WriteFile(file, []byte(text), 0o600))
+		cmd := example(t, addresses[0])
+		cmd.Args = append(cmd.Args, "--token-file", file)
+		return cmd
+	}
+	if out, err := withFile("\n").CombinedOutput(); err == nil || !strings.Contains(string(out), "want one word") {
+		t.Fatalf("an empty file: %v:\n%s", err, out)
+	}
+
+	cmd := withFile("secret\n")
+	must(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
+	for path, want := range map[string]int{"/kv/sky?local": http.StatusNotFound, "/v1/backup?consistency=local": http.StatusOK, "/peer?members": http.StatusOK} {
+		url := "http://" + addresses[0] + path
+		if got := ask(t, http.MethodGet, url, ""); got != http.StatusUnauthorized {
+			t.Errorf("%s without the token: %d", path, got)
+		}
+		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
+		must(t, err)
+		request.Header.Set("Authorization", "Bearer secret")
+		response, err := http.DefaultClient.Do(request)
+		must(t, err)
+		response.Body.Close()
+		if response.StatusCode != want {
+			t.Errorf("%s with the token: %s", path, response.Status)
+		}
+	}
+}

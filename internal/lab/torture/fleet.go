@@ -76,7 +76,7 @@ func newFleet(set *process.Set, members []member, network *servers.Network, spec
 	for i := range members {
 		members[i].spec = spec(i)
 		if network != nil {
-			members[i].spec.Within = network.Within(i + 1)
+			network.Place(&members[i].spec, i+1)
 		}
 	}
 	return &fleet{Set: set, members: members, starts: make([]int, len(members))}

@@ -135,7 +135,7 @@ func newOperator(r *run) (*operator, error) {
 	extra := func(n int, name string) *machine {
 		spec := process.Spec{Name: name, Store: filepath.Join(o.dir, name), Log: filepath.Join(r.path(report.LogsFolder), name+".log")}
 		if r.network != nil {
-			spec.Within = r.network.Within(r.Nodes + n + 1)
+			r.network.Place(&spec, r.Nodes+n+1)
 		}
 		return &machine{name: name, address: addresses[r.Nodes+n], spec: spec}
 	}

@@ -24,6 +24,7 @@ type Spec struct {
 	Name   string   // name in errors, like "acceptor 1"
 	Binary string   // the program; empty: the running one
 	Args   []string // its arguments
+	Env    []string // variables beyond the inherited ones, as NAME=VALUE
 	// Store is the directory of the process's store, if it has one.
 	// Init is added to Args at every start at which the store is not complete.
 	Store string
@@ -80,6 +81,7 @@ func start(s Spec, jobs chan<- func()) (*Process, error) {
 		line = append(line, s.Init...)
 	}
 	command := exec.Command(line[0], line[1:]...)
+	command.Env = append(os.Environ(), s.Env...)
 	p := &Process{Spec: s, command: command, done: make(chan struct{})}
 	attributes, err := s.attributes()
 	if err != nil {

@@ -223,7 +223,7 @@ func (c *Cluster) Spec(i int, args ...string) process.Spec {
 	}
 	s.Args = slices.Concat(s.Args, c.options.Args, args)
 	if c.options.Network != nil {
-		s.Within = c.options.Network.Within(i)
+		c.options.Network.Place(&s, i)
 	}
 	return s
 }

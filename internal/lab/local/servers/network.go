@@ -97,6 +97,13 @@ func (n *Network) Host(i int) string { return fmt.Sprintf("10.77.0.%d", i) }
 // Within returns the command that runs a program in the namespace of server i.
 func (n *Network) Within(i int) []string { return []string{"nsenter", "--net=" + n.spaces[i], "--"} }
 
+// Place makes a member run in the namespace of server i. No other host reaches the namespaces, so it needs
+// no secret. A variable says so, because earlier releases and users' programs would refuse a flag.
+func (n *Network) Place(member *process.Spec, i int) {
+	member.Within = n.Within(i)
+	member.Env = []string{"PAXOS_INSECURE=true"}
+}
+
 // ip runs iproute2 commands in one of the namespaces.
 func (n *Network) ip(space int, commands ...string) error {
 	for _, c := range commands {

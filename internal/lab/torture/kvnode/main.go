@@ -106,6 +106,13 @@ func (s *settings) run() error {
 	return errors.Join(shutdown(ending), err)
 }
 
+// followInsecure sets the field Insecure of some options from PAXOS_INSECURE. Earlier releases lack the field.
+func followInsecure(options any) {
+	if field := reflect.ValueOf(options).Elem().FieldByName("Insecure"); field.IsValid() {
+		field.SetBool(os.Getenv("PAXOS_INSECURE") == "true")
+	}
+}
+
 // abortAtPanic ends the process if a call of the engine panics. Package http would only close the connection.
 func abortAtPanic(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -137,12 +144,15 @@ func (s *settings) start(ctx context.Context, peers net.Listener) (e *engine.Eng
 		}
 		fallthrough
 	case "mount", "listener":
+		followInsecure(&o)
 		o.Listener = peers
 		o.Logger = slog.Default()
 		e, err = engine.Start(ctx, o)
 		return e, e.Shutdown, err
 	case "host", "journal":
-		host, err := engine.StartHost(engine.HostOptions{Dir: s.Dir, Self: s.Self, Journal: s.network == "journal", Listener: peers, Logger: slog.Default()})
+		shared := engine.HostOptions{Dir: s.Dir, Self: s.Self, Journal: s.network == "journal", Listener: peers, Logger: slog.Default()}
+		followInsecure(&shared)
+		host, err := engine.StartHost(shared)
 		if err != nil {
 			return nil, nil, err
 		}
