@@ -471,6 +471,7 @@ paths:
                         round_trip_ms: {type: integer, format: int64, description: "grows while the peer is silent; absent: unknown, or under 1 ms"}
                         backlog_bytes: {type: integer, format: int64, description: "queued or in flight to the peer; absent: 0"}
                         bad: {type: boolean, description: "absent: false; true: not connected, or the round trip is 1 s or more"}
+                        wrong_token: {type: boolean, description: "absent: false; true: one of the two servers refuses the other's token"}
                         applied: {type: integer, format: int64, description: "0: not known; only the leader knows it"}
                         low: {type: boolean, description: "its disk is nearly full; only the leader knows it"}
         default: {$ref: "#/components/responses/Failure"}
@@ -610,9 +611,9 @@ paths:
     get:
       operationId: peer
       summary: Servers among themselves; an upgraded connection, no part of this API.
-      security: []
       responses:
         "101": {description: The connection is theirs.}
+        "401": {description: The servers' token is missing or wrong.}
 
 components:
   securitySchemes:

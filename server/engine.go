@@ -95,4 +95,5 @@ type PeerStatus struct {
 	Connected   bool
 	QueuedBytes int64  // waiting to be sent
 	Shed        uint64 // messages dropped so far because the queue was full
+	WrongToken  bool   // a connection is missing, because one side refuses the other's token
 }

@@ -72,7 +72,7 @@ func versionList(members []node.MemberVersion) (all []listclient.MemberVersion) 
 func (s *Server) peerList(st *node.Status) []listclient.Peer {
 	all := []listclient.Peer{}
 	for _, p := range s.peerStatus() {
-		peer := listclient.Peer{ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: p.QueuedBytes, Shed: p.Shed}
+		peer := listclient.Peer{ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: p.QueuedBytes, Shed: p.Shed, WrongToken: p.WrongToken}
 		link := reach.Link(st.Links, p.ID, p.Connected, p.QueuedBytes)
 		peer.RoundTripMillis = link.RoundTrip.Milliseconds()
 		peer.BacklogBytes = int64(link.Backlog)

@@ -50,7 +50,7 @@ func TestServersAndCommandsWorkWithASilentNameServer(t *testing.T) {
 	}
 
 	for _, port := range []string{"5001", "5002"} { // each must detect its line
-		start("server --cluster servers --init-all --listen :" + port + " --data-dir " + port)
+		start("server --cluster servers --init-all --insecure --listen :" + port + " --data-dir " + port)
 	}
 	succeed(start("append servers --string x --timeout 60"))
 	succeed(start("backup 127.0.0.1:5001 list.backup"))

@@ -5,6 +5,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -55,32 +57,46 @@ func TestAProtectingFlagMustNotBeEmpty(t *testing.T) {
 	}
 }
 
-func TestAProtectingVariableWithoutEffectIsNamed(t *testing.T) {
-	t.Setenv(cli.EnvLogLevel, "warn")
+// The file "none" is missing, so a command that accepts the variable starts nothing.
+func TestAProtectingVariableMustNotBeEmpty(t *testing.T) {
 	for _, c := range []struct {
 		command, setting string
-		warns            bool
+		refused          bool
 	}{
 		{"server none", "PAXOS_TOKEN_FILE=", true},
 		{"server none", "PAXOS_PEER_CA=", true},
+		{"server none", "PAXOS_INSECURE=perhaps", true},
 		{"server none", "PAXOS_TOKEN_FILE=token", false},
 		{"server none", "PAXOS_DRAIN=", false},
+		{"server none", "PAXOS_INSECURE=", false},
 		{"server none --token-file token", "PAXOS_TOKEN_FILE=", false},
 		{"start-servers none", "PAXOS_TOKEN_FILE=", true},
-		{"start-servers none", "PAXOS_TOKEN_FILE=token", true},
-		{"start-servers none --token-file token", "PAXOS_TOKEN_FILE=token", false},
+		{"start-servers none", "PAXOS_TLS_CERT=", true},
+		{"start-servers none --token-file token", "PAXOS_TOKEN_FILE=", false},
 		{"acceptor 1 none", "PAXOS_KEY_FILE=", true},
 		{"acceptor 1 none", "PAXOS_KEY_FILE=key", false},
 	} {
 		t.Run(c.setting+" "+c.command, func(t *testing.T) {
 			name, value, _ := strings.Cut(c.setting, "=")
 			t.Setenv(name, value)
-			_, _, stderr := call(t, "", strings.Fields(c.command)...)
-			if strings.Contains(stderr, name) != c.warns || strings.Contains(stderr, "PAXOS_TLS_KEY") {
-				t.Errorf("want a warning: %v; stderr: %s", c.warns, stderr)
+			code, _, stderr := call(t, "", strings.Fields(c.command)...)
+			if code != cli.ExitUsage || strings.Contains(stderr, name) != c.refused || strings.Contains(stderr, "PAXOS_TLS_KEY") {
+				t.Errorf("want a refusal of the variable: %v; exit code %d: %s", c.refused, code, stderr)
 			}
 		})
 	}
+}
+
+func TestStartServersTakesATokenFromItsVariable(t *testing.T) {
+	dir := t.TempDir()
+	address := freeAddress(t)
+	writeFile(t, filepath.Join(dir, "servers"), address+"\n")
+	writeFile(t, filepath.Join(dir, "token"), "secret\n")
+	p := programWithin(t, []string{"env", "PAXOS_TOKEN_FILE=token"}, dir, os.DevNull, "start-servers", "servers", "--data-dir", "data")
+	p.until("a leader", func() bool { return strings.Contains(p.stderr(), "ready") })
+	failsWith(t, cli.ExitFailed, []string{"list", address, "--timeout", "60"}, "bearer token")
+	given(t, "", "list", address, "--timeout", "60", "--token-file", filepath.Join(dir, "token"))
+	p.stopCleanly()
 }
 
 func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
@@ -115,11 +131,11 @@ func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 	}
 }
 
-func TestAnEmptyAuthorityGetsAWarningIfTLSStaysOff(t *testing.T) {
+func TestAnEmptyAuthorityDoesNotTurnTLSOff(t *testing.T) {
 	t.Parallel()
-	for flags, warns := range map[string]bool{"--tls-ca=": true, "--tls-ca= --tls": false, "": false} {
+	for flags, want := range map[string]int{"--tls-ca=": cli.ExitUsage, "--tls-ca= --tls": cli.ExitFailed, "": cli.ExitFailed} {
 		code, _, stderr := call(t, "", append([]string{"list", freeAddress(t), "--timeout", "0.1"}, strings.Fields(flags)...)...)
-		if code != cli.ExitFailed || strings.Contains(stderr, "--tls-ca is empty") != warns {
+		if code != want || strings.Contains(stderr, "--tls-ca is empty") != (want == cli.ExitUsage) {
 			t.Errorf("with %q: exit code %d: %s", flags, code, stderr)
 		}
 	}

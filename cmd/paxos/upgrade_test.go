@@ -70,6 +70,7 @@ func buildRelease(t *testing.T, commit string) string {
 // steadyAppends appends 0, 1, 2 and so on, each at the index of its own value.
 type steadyAppends struct {
 	serving
+	env     []string // of restarted servers
 	acked   atomic.Uint64
 	stopped atomic.Bool
 	running sync.WaitGroup
@@ -112,6 +113,7 @@ func (a *steadyAppends) restart(server int, binary string, args ...string) {
 	spec := a.Spec(server)
 	spec.Binary = binary
 	spec.Args = slices.Concat(spec.Args, args)
+	spec.Env = a.env
 	_, err := a.Set.Start(spec)
 	ok(a.t, err)
 	a.until("the restarted server", func() bool { return a.Ready(a.ctx, server) })
@@ -126,12 +128,12 @@ func (a *steadyAppends) restartAll(binary string, args ...string) {
 }
 
 // stopAndCompare ends the appends. Each server must have exactly the acknowledged values from first on.
-func (a *steadyAppends) stopAndCompare(first int) {
+func (a *steadyAppends) stopAndCompare(first int, flags ...string) {
 	a.t.Helper()
 	a.stop()
 	last := int(a.acked.Load()) - 1
 	for i := 1; i <= a.Count(); i++ {
-		if got := given(a.t, "", "export", a.Address(i), "--timeout", "180"); got != numbers(first, last) {
+		if got := given(a.t, "", append([]string{"export", a.Address(i), "--timeout", "180"}, flags...)...); got != numbers(first, last) {
 			a.t.Errorf("server %d has %d values from %.20q on, want %d to %d", i, strings.Count(got, "\n"), got, first, last)
 		}
 	}

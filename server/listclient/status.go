@@ -104,6 +104,7 @@ type Peer struct {
 	RoundTripMillis int64 `json:"round_trip_ms,omitempty"` // grows while the peer is silent; 0: unknown, or under 1 ms
 	BacklogBytes    int64 `json:"backlog_bytes,omitempty"` // queued or in flight to the peer
 	Bad             bool  `json:"bad,omitempty"`           // not connected, or the round trip is 1 s or more
+	WrongToken      bool  `json:"wrong_token,omitempty"`   // one of the two servers refuses the other's token
 
 	// Only the leader knows these, from voters.
 	Applied protocol.Instance `json:"applied"` // last instance that the peer has applied; 0: unknown

@@ -273,6 +273,10 @@ function warnings(s, connected, majority) {
   }
   if (s.removed) all.push(['This server was removed.', 'Stop it. Its store is not needed any more.']);
   for (const m of s.members) {
+    if (s.peers.some((p) => p.id === m.id && p.wrong_token)) {
+      all.push([`Wrong token between this server and server ${m.id} (${m.address}).`, 'Give all servers the same token files.']);
+      continue;
+    }
     if (s.removed || connected(m.id)) continue;
     const remedy = m.kind ? `remove it, and add a new ${m.kind}: paxos member remove FILE ${m.id}; paxos member add FILE HOST:PORT --${m.kind}`
       : `put a new server in its place: paxos member replace FILE ${m.id} HOST:PORT`;

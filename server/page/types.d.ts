@@ -15,6 +15,7 @@ interface Peer {
   round_trip_ms: number;
   queued_bytes?: number;
   backlog_bytes?: number;
+  wrong_token?: boolean;
 }
 
 interface Status {

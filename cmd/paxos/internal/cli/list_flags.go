@@ -131,8 +131,8 @@ func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	if f.tls || f.tlsCA != "" {
 		s.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 		s.TLS.RootCAs, err = ReadCertificates("--tls-ca", f.tlsCA)
-	} else if f.cmd != nil && f.cmd.Flags().Changed("tls-ca") { // no error: one script may serve clusters with and without TLS
-		StderrOf(f.cmd)("warning: --tls-ca is empty, so it does not turn TLS on; name a file, or omit the flag")
+	} else if f.cmd != nil && f.cmd.Flags().Changed("tls-ca") { // the token would travel in the clear
+		err = errors.New("--tls-ca is empty: name a file, or omit the flag; an empty value does not turn TLS off")
 	}
 	return s, Fail(ExitUsage, err)
 }

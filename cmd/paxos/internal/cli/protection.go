@@ -44,16 +44,6 @@ func ProtectionsFromEnvironment(cmd *cobra.Command) error {
 	return FlagsFromEnvironment(cmd, func(f *pflag.Flag) bool { return namesProtection(f) || f.Name == "insecure" })
 }
 
-// OmittedProtections returns the names of the flags from ProtectingFileVar that are not set.
-func OmittedProtections(cmd *cobra.Command) (names []string) {
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if _, protects := f.Value.(*protectingFile); protects && !f.Changed {
-			names = append(names, f.Name)
-		}
-	})
-	return names
-}
-
 // WarnIfEmpty logs a warning if the variable of a protecting flag exists, but is empty.
 func WarnIfEmpty(log hclog.Logger, variable string) {
 	if value, exists := os.LookupEnv(variable); exists && value == "" {

@@ -44,7 +44,7 @@ space or of peers does not fail it: 'paxos status' shows those.`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: cli.Action(func(cmd *cobra.Command, args []string) error {
-			target := cmp.Or(os.Getenv(variableOf("listen")), "127.0.0.1")
+			target := cmp.Or(os.Getenv(cli.VariableOf("listen")), "127.0.0.1")
 			if len(args) > 0 {
 				target = args[0]
 			}

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -30,7 +29,11 @@ func TestARevokedTokenIsRefusedInEveryPhaseOfAServer(t *testing.T) {
 					next := fmt.Sprint("token", round)
 					writeFile(t, file, next)
 					time.Sleep(3 * pollFiles)
-					startAll(slices.DeleteFunc(slices.Clone(pods), func(other *pod) bool { return other == p }))
+					for _, other := range pods {
+						if other != p {
+							other.start("--token-file", file)
+						}
+					}
 					for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 						if answer := p.request("/v1/status", ""); strings.HasPrefix(answer, "401") {
 							break

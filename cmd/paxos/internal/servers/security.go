@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/exposure"
 	"paxos/internal/sys/input"
 	"paxos/server"
 )
@@ -27,6 +28,7 @@ type securityFlags struct {
 	adminTokenFile string
 	readTokenFile  string
 	publicReads    bool
+	insecure       bool
 	maxConnections int
 }
 
@@ -35,10 +37,11 @@ func (f *securityFlags) register(cmd *cobra.Command) {
 	cli.ProtectingFileVar(flags, &f.cert, "tls-cert", "certificate `FILE` of this server (PEM, with its chain); enables TLS")
 	cli.ProtectingFileVar(flags, &f.key, "tls-key", "private key `FILE` of the certificate (PEM)")
 	cli.ProtectingFileVar(flags, &f.peerCA, "peer-ca", "`FILE` with the certificate authorities of the servers (PEM); servers must then show a certificate signed by one of them")
-	cli.ProtectingFileVar(flags, &f.tokenFile, "token-file", "`FILE` with the bearer token that clients must send, or several, one per line")
-	cli.ProtectingFileVar(flags, &f.adminTokenFile, "admin-token-file", "`FILE` with the bearer token that is required to trim and to change retention, members or leader; it also permits all other requests")
+	cli.ProtectingFileVar(flags, &f.tokenFile, "token-file", "`FILE` with the bearer token that clients and servers must send, or several, one per line")
+	cli.ProtectingFileVar(flags, &f.adminTokenFile, "admin-token-file", "`FILE` with the bearer token that is required to trim, to change retention, members or leader, and to act as a server; it also permits all other requests")
 	cli.ProtectingFileVar(flags, &f.readTokenFile, "read-token-file", "`FILE` with a bearer token that permits only reads of the list, the status, the members and the metrics; not appends or backups")
 	flags.BoolVar(&f.publicReads, "public-reads", false, "let clients and browsers without the token read the list, the status and the members")
+	cli.InsecureVar(flags, &f.insecure, "listen beyond loopback without a token, and require none from other servers, so that any host can join and destroy the list")
 	flags.IntVar(&f.maxConnections, "max-connections", 4096, "maximum number `N` of client connections")
 }
 
@@ -52,6 +55,7 @@ type security struct {
 	token       string      // one per line
 	adminToken  string      // one per line
 	readToken   string      // one per line
+	insecure    bool        // see --insecure
 	tls         *tls.Config // for incoming connections; nil: no TLS
 	peers       *tls.Config // for connections to peers; nil: no TLS
 	authorities *x509.CertPool
@@ -66,6 +70,7 @@ func (f *securityFlags) load() (s security, err error) {
 	if err := f.check(); err != nil {
 		return s, err
 	}
+	s.insecure = f.insecure
 	s.files = f.fingerprint()
 	if refused := f.loadTokens(&s); len(refused) > 0 {
 		return s, errors.Join(refused...)
@@ -129,23 +134,27 @@ func readKeyPair(cert, key string) (pair tls.Certificate, err error) {
 	return tls.X509KeyPair(certText, keyText)
 }
 
-// warn logs which protection is missing, unless only this host can reach the address.
+// warn logs which protection is missing. On loopback, only one that --insecure has turned off matters.
 func (s security) warn(log hclog.Logger, address net.Addr) {
-	if tcp, ok := address.(*net.TCPAddr); ok && tcp.IP.IsLoopback() {
-		return
-	}
+	exposed := exposure.Protection{}.CheckListener(address) != nil
 	for _, w := range []struct {
 		open bool
 		text string
 	}{
-		{s.tls == nil, "TLS IS OFF: anyone on the network path can read and change all traffic; set --tls-cert and --tls-key"},
-		{s.authorities == nil, "SERVERS ARE NOT AUTHENTICATED: any host that reaches this port can join the cluster and destroy the list; set --peer-ca"},
-		{s.token == "", "CLIENTS ARE NOT AUTHENTICATED: any host that reaches this port can read and append; set --token-file"},
+		{exposed && s.tls == nil, "TLS IS OFF: anyone on the network path can read and change all traffic; set --tls-cert and --tls-key"},
+		{(exposed || s.hasToken()) && !s.checksPeers(), "SERVERS ARE NOT AUTHENTICATED: anyone who reaches this port can join the cluster and destroy the list; when all servers have the same token files, remove --insecure"},
+		{exposed && s.token == "", "CLIENTS ARE NOT AUTHENTICATED: any host that reaches this port can read and append; set --token-file"},
 	} {
 		if w.open {
 			log.Warn(w.text, "listen", address.String())
 		}
 	}
+}
+
+// checksPeers reports whether a host needs a secret to act as a server.
+func (s security) checksPeers() bool {
+	_, accepted := s.peerTokens()
+	return s.authorities != nil || len(accepted) > 0
 }
 
 // liveSecurity is the security of a running server. A reload replaces it.
@@ -164,6 +173,9 @@ func newLiveSecurity(s security) *liveSecurity {
 
 // reloadFailing reports whether the last reload has refused a file.
 func (l *liveSecurity) reloadFailing() bool { return len(l.now.Load().refused) > 0 }
+
+// peerTokens is engine.Options.GetTokens.
+func (l *liveSecurity) peerTokens() (send, accept []string) { return l.now.Load().peerTokens() }
 
 // protect gives an HTTP server the current tokens, and all later ones.
 func (l *liveSecurity) protect(front *server.Server) {

@@ -39,10 +39,14 @@ func TestWhatIsOpenIsSaidLoudlyUnlessItIsLoopback(t *testing.T) {
 	}{
 		{securityFlags{}, "127.0.0.1", nil},
 		{securityFlags{}, "::1", nil},
-		{securityFlags{}, "10.0.0.1", []string{"TLS IS OFF", "SERVERS ARE NOT", "CLIENTS ARE NOT"}},
-		{securityFlags{}, "::", []string{"TLS IS OFF", "SERVERS ARE NOT", "CLIENTS ARE NOT"}},
-		{securityFlags{tokenFile: tokenFile(t, "x")}, "::", []string{"TLS IS OFF", "SERVERS ARE NOT"}},
-		{securityFlags{cert: cert, key: key}, "::", []string{"SERVERS ARE NOT", "CLIENTS ARE NOT"}},
+		{securityFlags{tokenFile: tokenFile(t, "x")}, "::1", nil},
+		{securityFlags{tokenFile: tokenFile(t, "x"), insecure: true}, "::1", []string{"SERVERS ARE NOT"}},
+		{securityFlags{insecure: true}, "10.0.0.1", []string{"TLS IS OFF", "SERVERS ARE NOT", "CLIENTS ARE NOT"}},
+		{securityFlags{insecure: true}, "::", []string{"TLS IS OFF", "SERVERS ARE NOT", "CLIENTS ARE NOT"}},
+		{securityFlags{tokenFile: tokenFile(t, "x")}, "::", []string{"TLS IS OFF"}},
+		{securityFlags{tokenFile: tokenFile(t, "x"), insecure: true}, "::", []string{"TLS IS OFF", "SERVERS ARE NOT"}},
+		{securityFlags{adminTokenFile: tokenFile(t, "x")}, "::", []string{"TLS IS OFF", "CLIENTS ARE NOT"}},
+		{securityFlags{cert: cert, key: key, insecure: true}, "::", []string{"SERVERS ARE NOT", "CLIENTS ARE NOT"}},
 		{securityFlags{cert: cert, key: key, peerCA: a.Path("ours.pem"), tokenFile: tokenFile(t, "x")}, "::", nil},
 	} {
 		c.flags.maxConnections = 10

@@ -70,6 +70,11 @@ The list servers of a cluster replicate one append-only list. A majority of them
 running. Every server accepts all requests; see docs/reference/http-api.md. The cluster file names
 the servers, one HOST:PORT per line, and is the same on all of them.
 
+A server that listens beyond loopback needs --token-file or --admin-token-file, or else exits
+with code 2. If its line has a host name other than localhost, it listens on all addresses.
+All servers need the same token files, because a token also keeps other hosts from joining.
+--insecure lifts both rules; see docs/servers/security.md.
+
 Without --node, the server detects its own line: it listens on the address of each line
 and sends a request to each, until one returns to itself. If none does within 20 s, it
 exits with code 1 and lists what each line answered.
@@ -97,16 +102,19 @@ and an error when it has. If stderr is not read, the server drops log lines and 
 Each flag except --init and --join can also be set by an environment variable, such as
 PAXOS_DATA_DIR for --data-dir. A flag overrides its variable. 'paxos server FILE HOST:PORT'
 is short for --cluster and --node.`,
-		Example: `  # every start, on each machine; the server replaces a lost or damaged store by itself
-  paxos server --cluster servers --init-all --auto-rebuild
+		Example: `  # once: make the token, and copy it to each machine
+  (umask 077; paxos keygen > token)
+
+  # every start, on each machine; the server replaces a lost or damaged store by itself
+  paxos server --cluster servers --token-file token --init-all --auto-rebuild
 
   # or only at the first start of each machine, if one of them comes later
-  paxos server --cluster servers --init
+  paxos server --cluster servers --token-file token --init
 
-  # an additional server, in a new folder, after: paxos member add servers n4:5000
-  paxos server --cluster servers --node n4:5000 --data-dir /var/lib/paxos --join
+  # an additional server, in a new folder, after: paxos member add servers n4:5000 --token-file token
+  paxos server --cluster servers --token-file token --node n4:5000 --data-dir /var/lib/paxos --join
 
-  # with an explicit line and folder, TLS, and authentication
+  # with an explicit line and folder, and TLS
   paxos server --cluster servers --node n1:5000 --data-dir /var/lib/paxos \
       --tls-cert n1.pem --tls-key n1.key --peer-ca servers-ca.pem --token-file token`,
 		Annotations: cli.ExitsOfProcess(),
@@ -230,21 +238,43 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	if unknown := unknownVariables(cmd); len(unknown) > 0 {
 		s.log.Warn("ignored unknown environment variables", "variables", unknown)
 	}
-	for _, flag := range cli.OmittedProtections(cmd) {
-		cli.WarnIfEmpty(s.log, variableOf(flag))
-	}
 	if err = f.monitoring.Resolve(cmd); err != nil {
 		return s, err
 	}
 	if s.servers, err = config.LoadServers(f.cluster, f.port); err != nil {
 		return s, err
 	}
-	s.security, err = f.security.load()
+	if s.security, err = f.security.load(); err != nil {
+		return s, err
+	}
 	s.live = newLiveSecurity(s.security)
-	return s, err
+	lines := s.servers // a server that detects its line listens for each of them
+	if f.node != "" {
+		if s.self, err = s.namedLine(); err != nil {
+			return s, err
+		}
+		lines = config.Servers{s.self}
+	}
+	return s, s.security.checkExposure(lines, f.listen, commandLine(cmd))
 }
 
-// find determines the server's own line and listens on its address.
+// namedLine returns the line that --node names. The address of an added server need not be in the cluster file.
+func (s *listServer) namedLine() (config.Server, error) {
+	f := s.flags
+	self, err := s.servers.Find(f.node, f.port)
+	switch {
+	case err == nil:
+		return self, nil
+	case !f.join && !f.awaitsStore() && !cli.HasStore(f.dataDir):
+		return self, fmt.Errorf("--node: %w", err)
+	}
+	if self, err = config.ParseServer(f.node, f.port); err != nil {
+		return self, fmt.Errorf("--node %q: %w", config.WithoutPassword(f.node), err)
+	}
+	return self, nil
+}
+
+// find listens on the server's address. Without --node, it first detects the server's line.
 func (s *listServer) find(ctx context.Context) (err error) {
 	if s.flags.node == "" {
 		d, err := cli.RetryUntilUp(ctx, s.log, newDiscovery(s.servers, s.flags.listen, s.security, s.log).begin)
@@ -254,13 +284,6 @@ func (s *listServer) find(ctx context.Context) (err error) {
 		s.early = d.early
 		s.self, s.listener, err = d.run(ctx)
 		return cli.Fail(cli.ExitFailed, err) // the network may not be up yet
-	}
-	if s.self, err = s.servers.Find(s.flags.node, s.flags.port); err != nil && !s.flags.join && !s.flags.awaitsStore() && !cli.HasStore(s.flags.dataDir) {
-		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
-	} else if err != nil {
-		if s.self, err = config.ParseServer(s.flags.node, s.flags.port); err != nil {
-			return cli.Fail(cli.ExitUsage, fmt.Errorf("--node %q: %w", config.WithoutPassword(s.flags.node), err))
-		}
 	}
 	s.listener, err = cli.RetryUntilUp(ctx, s.log, s.listen)
 	return cli.Fail(cli.NetworkExitCode(err), err)
@@ -280,7 +303,7 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	s.log = s.log.Named(e.Name())
 	s.security.warn(s.log, s.listener.Addr())
 	s.log.Info("serving", "listen", s.listener.Addr().String(), "node", s.self.Address(), "servers", len(e.Status().First),
-		"tls", s.security.tls != nil, "peers_authenticated", s.security.authorities != nil, "token", s.security.token != "",
+		"tls", s.security.tls != nil, "peers_authenticated", s.security.checksPeers(), "token", s.security.token != "",
 		"admin_token", s.security.adminToken != "", "read_token", s.security.readToken != "")
 
 	ctx, cancel := context.WithCancel(ctx)
@@ -321,6 +344,7 @@ func (s *listServer) engineOptions() engine.Options {
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
 		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
+		GetTokens: s.live.peerTokens, Insecure: s.security.insecure,
 	}
 	if s.joinAt != "" {
 		o.Join = true
@@ -338,7 +362,7 @@ func peerStatus(e *engine.Engine) func() []server.PeerStatus {
 	return func() (all []server.PeerStatus) {
 		for _, p := range e.Peers() {
 			all = append(all, server.PeerStatus{
-				ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: int64(p.QueuedBytes), Shed: p.Shed,
+				ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: int64(p.QueuedBytes), Shed: p.Shed, WrongToken: p.WrongToken,
 			})
 		}
 		return all

@@ -16,6 +16,7 @@ import (
 	"paxos/inspect"
 	members "paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/httpx/response"
 	"paxos/internal/sys/logger"
@@ -39,7 +40,9 @@ func (s *listServer) awaitFounding(ctx context.Context) error {
 				storage.ErrNotFormatted, o.Dir, own, o.Self, terminal.ShellWords(own))
 		}
 	}
-	founder, err := members.NewFounder(members.Options{Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer}, s.servers)
+	founder, err := members.NewFounder(members.Options{
+		Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer, Tokens: s.live.peerTokens,
+	}, s.servers)
 	if founder == nil {
 		return err
 	}
@@ -85,8 +88,11 @@ func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		security := s.live.now.Load()
 		isPeer := security.tls == nil || connections.VerifyPeer(r.TLS, security.tls) == nil
+		_, accepted := security.peerTokens()
 		reason := founder.Waits()
-		switch {
+		switch err := bearer.CheckPeer(r, accepted); {
+		case err != nil && r.URL.Path == members.Path:
+			bearer.RefusePeer(w, err)
 		case isPeer && founder.Answer(w, r):
 		case r.URL.Path == "/healthz" && reason != "": // a restart would not help
 			_, _ = io.WriteString(w, "ok\n")

@@ -297,6 +297,7 @@ func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 		for want, c := range map[string]security{`"new":true`: {}, "secret": {tls: closed}, "see its log": {tls: closed, token: "t"}} {
 			r := httptest.NewRequest(http.MethodGet, "/peer?members", nil)
 			r.Header.Set("Paxos-Origin", `{"new":true}`)
+			r.Header.Set("Authorization", "Bearer t") // it does not replace a certificate
 			w := httptest.NewRecorder()
 			(&listServer{live: newLiveSecurity(c)}).waitingHandler(founder)(w, r)
 			if !strings.Contains(w.Body.String(), want) {

@@ -45,6 +45,9 @@ printed at the start and not removed, so each start begins with an empty list. W
 --data-dir the list is preserved. The subfolder server-N is the store of server N, and
 server-N.log is its log. "ready" is printed when a majority follows a leader.
 
+Servers beyond loopback need a token or --insecure, as with 'paxos server'. The flags for tokens
+and certificates, and --insecure, also have its variables, such as PAXOS_TOKEN_FILE.
+
 SIGHUP is forwarded to the servers, which reload their certificates and tokens. SIGTERM
 and SIGINT stop all servers cleanly. If a server exits by itself, all others are stopped
 and its exit code is returned; with --restart it is started again.`,
@@ -55,8 +58,10 @@ and its exit code is returned; with --restart it is started again.`,
   paxos start-servers servers --data-dir data --restart`,
 		Annotations: cli.ExitsOfProcess(),
 		Args:        cobra.ExactArgs(1),
-		PreRun:      DropVariables(cli.EnvLogLevel, cli.EnvMetrics), // it reads no log, and with PAXOS_METRICS=0 each server chooses a port
-		RunE:        cli.Action(f.run),
+		// This hook runs before PreRun. The servers get the result as flags.
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error { return cli.ProtectionsFromEnvironment(cmd) },
+		PreRun:            DropVariables(cli.EnvLogLevel, cli.EnvMetrics), // it reads no log, and with PAXOS_METRICS=0 each server chooses a port
+		RunE:              cli.Action(f.run),
 	}
 	flags := cmd.Flags()
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
@@ -84,6 +89,9 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	}
 	all, err := config.LoadServers(args[0], f.port)
 	if err != nil {
+		return cli.Fail(cli.ExitUsage, err)
+	}
+	if err := s.checkExposure(all, "", commandLine(cmd, args...)); err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	dir := f.dataDir

@@ -50,8 +50,9 @@ hangs, does not count, and has a line with the remedy. That does not change the 
 In JSON, see "may_fail", and each server's "condition" and "problem".
 
 Each bad link between two servers also has a line, with its round trip and its backlog. A link
-is bad if it is not connected, or its round trip is 1 s or more. Bad links do not change the
-exit code. In JSON, see "bad", "round_trip_ms" and "backlog_bytes" in each server's "peers".
+is bad if it is not connected, or its round trip is 1 s or more. The line names a wrong token
+as the cause. Bad links do not change the exit code. In JSON, see "bad", "round_trip_ms",
+"backlog_bytes" and "wrong_token" in each server's "peers".
 
 With --json it prints {"leader":1,"servers":[{"id":1,"address":"n1:5000","status":{...}}]}.
 A server that does not answer has "error" in place of "status". The id is 0 if no server

@@ -100,6 +100,21 @@ func TestTheStatusMarksOnlyTheDiskThatIsFull(t *testing.T) {
 	}
 }
 
+func TestTheStatusNamesAWrongTokenAndNoRepair(t *testing.T) {
+	v := ClusterView{Servers: []ServerView{
+		{ID: 1, Status: &listclient.Status{Peers: []listclient.Peer{{ID: 2, Bad: true, WrongToken: true}}}},
+		{ID: 2, Error: "valid bearer token required"},
+	}}
+	var out strings.Builder
+	ok(t, v.WriteText(&out))
+	if !strings.Contains(out.String(), "Wrong token between server 1 and 2: give all servers the same token files") {
+		t.Errorf("the status is\n%s", out.String())
+	}
+	if err := v.Err(); err == nil || !strings.Contains(err.Error(), "same token files") || strings.Contains(err.Error(), "repair") {
+		t.Error(err)
+	}
+}
+
 func TestTheStatusListsOnlyBadLinks(t *testing.T) {
 	v := ClusterView{Servers: []ServerView{
 		{ID: 1, Status: &listclient.Status{Peers: []listclient.Peer{

@@ -80,6 +80,9 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 	return err
 }
 
+// sameTokens is the remedy for servers that refuse each other's token.
+const sameTokens = "give all servers the same token files; while some run release 0.7 or earlier, start the others with --insecure"
+
 // badLinks returns a line for each link that a member reports as bad.
 func (v *ClusterView) badLinks() (text string) {
 	for _, s := range v.Servers {
@@ -89,6 +92,9 @@ func (v *ClusterView) badLinks() (text string) {
 		for _, p := range s.Status.Peers {
 			var state string
 			switch {
+			case p.WrongToken:
+				text += fmt.Sprintf("Wrong token between server %s and %s: %s.\n", s.ID, p.ID, sameTokens)
+				continue
 			case p.Connected && p.Bad:
 				state = fmt.Sprintf("round trip %.1f s", float64(p.RoundTripMillis)/1000)
 			case !p.Connected && v.runs(p.ID): // the table already shows a server that is down

@@ -155,6 +155,9 @@ func (v *ClusterView) Err() error {
 	if v.noMajority() == "" && v.voterDisks().stopAppends() {
 		return errors.New("no majority of the servers has the same leader; fix the disks that are full or hang, and start any server that is down")
 	}
+	if slices.ContainsFunc(v.Servers, hasWrongToken) {
+		return errors.New("no majority of the servers has the same leader, and some refuse each other's token; " + sameTokens)
+	}
 	// The advice below needs evidence: a cluster that this command cannot ask may be healthy.
 	if i := slices.IndexFunc(v.Servers, refusesQuery); i >= 0 {
 		return queryError{v.Servers[i]}
@@ -177,6 +180,11 @@ func refusesQuery(s ServerView) bool {
 	answer, ok := errors.AsType[*listclient.Error](s.cause)
 	unavailable := ok && answer.Code == "unavailable" // for example, it has no store
 	return s.Status == nil && !s.silent && !unavailable
+}
+
+// hasWrongToken reports whether a server has a peer with another token.
+func hasWrongToken(s ServerView) bool {
+	return s.Status != nil && slices.ContainsFunc(s.Status.Peers, func(p listclient.Peer) bool { return p.WrongToken })
 }
 
 // onlyPeersReach reports whether a server is silent, although another one has a good link to it.

@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -12,6 +13,25 @@ var (
 	errAdminTokenShared = errors.New("--admin-token-file and --token-file have the same token, so every client could trim the list; generate another one")
 	errReadTokenShared  = errors.New("--read-token-file has a token of --token-file or --admin-token-file, so its readers could write; generate another one")
 )
+
+// hasToken reports whether the server has a token that keeps other hosts from trimming and joining.
+func (s security) hasToken() bool { return s.token != "" || s.adminToken != "" }
+
+// peerTokens returns the tokens that the server sends to its peers, and those of which they must send one.
+//
+// It sends all kinds whatever it requires itself, because the peer's flags may differ during a change. It
+// requires the strongest kind, because a peer can do all that an administrator can.
+func (s security) peerTokens() (send, accept []string) {
+	for _, lines := range []string{s.adminToken, s.token} {
+		if first, _, _ := strings.Cut(lines, "\n"); first != "" {
+			send = append(send, first)
+		}
+	}
+	if s.authorities != nil || s.insecure {
+		return send, nil
+	}
+	return send, strings.Fields(cmp.Or(s.adminToken, s.token))
+}
 
 // tokenChange has the tokens of one file, one per line, before and after it is read.
 type tokenChange struct{ old, next string }
