@@ -143,8 +143,8 @@ const (
 )
 
 // BackupHandler answers GET with a Backup. With ?consistency=local, it sends what this node has,
-// even without a majority. Its clients can read all data of the program, so restrict the access
-// to it. Requests of web pages that reach this host by a name of their own are refused (403).
+// even without a majority. Its clients can read all data of the program, and need no Options.Token, so restrict the
+// access to it. Requests of web pages that reach this host by a name of their own are refused (403).
 //
 //	http.Handle("GET "+engine.BackupPath, e.BackupHandler())
 //
