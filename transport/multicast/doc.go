@@ -31,6 +31,7 @@
 // although it lacks the MULTICAST flag, even in a new network namespace with no other interface.
 // Datagrams are looped back, so that other transports on the sender's host, and in the same
 // process, receive them. Each member receives a datagram once, including on lo.
+// On lo, no socket of a transport accepts anything from another host.
 //
 // # Own datagrams
 //

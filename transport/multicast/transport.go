@@ -69,7 +69,11 @@ func Open(o Options) (*Transport, error) {
 }
 
 func (t *Transport) open(o Options) (err error) {
-	if t.udp, err = net.ListenUDP("udp4", nil); err != nil {
+	var local net.UDPAddr // all addresses, because those of the interface may change
+	if t.Loopback() {
+		local.IP = net.IPv4(127, 0, 0, 1) // other hosts must find no open port
+	}
+	if t.udp, err = net.ListenUDP("udp4", &local); err != nil {
 		return fmt.Errorf("multicast: opening the send socket: %w", err)
 	}
 	t.sender = udp.Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho, WaitOnce: true}

@@ -271,3 +271,9 @@ func TestADatagramOnLoopbackIsFromTheSendersPortOnLocalhost(t *testing.T) {
 		}
 	}
 }
+
+func TestOnLoopbackTheSendSocketIsClosedToOtherHosts(t *testing.T) {
+	if bound := open(t, onLoopback(groups(), learners)).udp.LocalAddr().(*net.UDPAddr); !bound.IP.IsLoopback() {
+		t.Errorf("it is bound to %s", bound)
+	}
+}

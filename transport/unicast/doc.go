@@ -16,7 +16,8 @@
 // Clients, and usually learners, use a free port. The others learn the address from their datagrams
 // and forget it when they fall silent. This also works through a NAT. The transport does not decode
 // datagrams, so the runtime calls Heard for each valid message: with a key (package sealed), only
-// processes that have it can register an address.
+// processes that have it can register an address. If all configured addresses are on loopback,
+// each process binds only a loopback address, so other hosts cannot reach it.
 //
 // # Datagrams
 //

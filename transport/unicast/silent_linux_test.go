@@ -17,19 +17,25 @@ import (
 	"paxos/transport"
 )
 
-// Datagrams to hosts that are off wait for ARP in the kernel, and count against the send buffer.
-func TestHostsThatAreOffDoNotHoldUpTheOthers(t *testing.T) {
+// enterNamespace moves the test into a new network namespace, whose interface v0 leads
+// to no other host, and runs further commands of ip there.
+func enterNamespace(t *testing.T, commands ...string) {
+	t.Helper()
 	needs.Namespaces(t, "ip")
 	runtime.LockOSThread() // and never unlock: the thread ends with this test
 	_, err := needs.NewNetwork()
 	must(t, err)
-	for _, command := range []string{
-		"link set lo up", "link add v0 type veth peer name v1", "addr add 10.9.9.1/24 dev v0", "link set v0 up", "link set v1 up",
-	} {
+	link := []string{"link add v0 type veth peer name v1", "addr add 10.9.9.1/24 dev v0", "link set v0 up", "link set v1 up"}
+	for _, command := range append(link, commands...) {
 		if out, err := exec.Command("ip", strings.Fields(command)...).CombinedOutput(); err != nil {
 			t.Fatalf("ip %s: %v: %s", command, err, out)
 		}
 	}
+}
+
+// Datagrams to hosts that are off wait for ARP in the kernel, and count against the send buffer.
+func TestHostsThatAreOffDoNotHoldUpTheOthers(t *testing.T) {
+	enterNamespace(t, "link set lo up")
 	at := netip.MustParseAddrPort
 	peers := [protocol.Groups][]netip.AddrPort{
 		proposers: {at("10.9.9.1:7000")},

@@ -93,7 +93,12 @@ func sourceAddress(peer netip.AddrPort) (netip.Addr, error) {
 		return netip.Addr{}, fmt.Errorf("unicast: no route to proposer 1: %w: %w", multicast.ErrInterface, err)
 	}
 	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), nil
+	local := conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
+	if peer.Addr().IsLoopback() && !local.IsLoopback() {
+		// While lo is down, the default route leads to its addresses. listen would open a port to other hosts.
+		return netip.Addr{}, fmt.Errorf("unicast: no route to proposer 1 through loopback: %w: bring it up (ip link set lo up)", multicast.ErrInterface)
+	}
+	return local, nil
 }
 
 // interfaceOf returns the interface with an address of this host. If the address
@@ -116,7 +121,7 @@ func interfaceOf(local netip.Addr) net.Interface {
 
 // listen opens the socket of a process with the configured address own, or on a free port if own is
 // not valid. Where the host does not have the address, as behind a NAT or in a container with
-// forwarded ports, the socket uses the port on all addresses.
+// forwarded ports, the socket uses the port on all addresses, unless the address is one of loopback.
 func listen(own netip.AddrPort, local netip.Addr) (*net.UDPConn, error) {
 	if !own.IsValid() {
 		own = netip.AddrPortFrom(netip.IPv4Unspecified(), 0)
@@ -125,7 +130,7 @@ func listen(own netip.AddrPort, local netip.Addr) (*net.UDPConn, error) {
 		}
 	}
 	conn, err := net.ListenUDP("udp4", net.UDPAddrFromAddrPort(own))
-	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+	if errors.Is(err, syscall.EADDRNOTAVAIL) && !own.Addr().IsLoopback() {
 		conn, err = net.ListenUDP("udp4", &net.UDPAddr{Port: int(own.Port())})
 	}
 	switch {
