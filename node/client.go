@@ -74,9 +74,11 @@ func openClient(o ClientOptions) (*clientRunner, error) {
 	real := environment{}.withDefaults()
 	core := client.New(client.Config{Nonce: real.nonce(), Seed: real.random(), SubmitBytes: sizes.Submit, Window: o.Window})
 	self := protocol.Sender{Peer: o.Self}
+	in := messages.NewInbox(o.Transport, o.Cluster, o.Self)
+	in.Network = o.Network
 	return &clientRunner{
 		ClientOptions: o, began: time.Now(), core: core, source: newSource(o.Next, o.Pause, o.Transport.Wake),
-		in:         messages.NewInbox(o.Transport, o.Cluster, o.Self),
+		in:         in,
 		out:        messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self},
 		diagnoseAt: protocol.Time(statusEvery), acks: newAckTimer(),
 	}, nil
@@ -218,7 +220,7 @@ func (r *clientRunner) diagnose(now protocol.Time) {
 		if size := r.Transport.MaxDatagram(); size > ethernetDatagram && size < jumboDatagram {
 			remedy += fmt.Sprintf("; if all answer, the MTU is a likely cause: every host and switch must carry datagrams of %d bytes", size)
 		}
-		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", "value", oldest, "remedy", remedy)
+		r.Log.Warn("no acknowledgement: the cluster may lack a leader or a majority; still trying", r.in.WithNetwork("value", oldest, "remedy", remedy)...)
 	}
 	r.offeredAtDiagnosis = r.offered
 }
@@ -245,6 +247,8 @@ type ClientOptions struct {
 	Acceptors int // their number determines the size of messages
 	Transport transport.Transport
 	Log       hclog.Logger
+	// Network is like Options.Network.
+	Network func() string
 	// Next returns the next payload, which need only stay valid until
 	// the next call, and io.EOF after the last one. It may block.
 	Next func() ([]byte, error)

@@ -34,5 +34,5 @@ func (c *contact) check(now protocol.Time, in *messages.Inbox) {
 	if c.ledAt == 0 && in.Warned() { // of the same silence, and more precisely
 		return
 	}
-	c.log.Warn("no contact with a leader: this process is cut off, or the cluster lacks a proposer or a majority", "remedy", in.SilenceRemedy())
+	c.log.Warn("no contact with a leader: this process is cut off, or the cluster lacks a proposer or a majority", in.WithNetwork("remedy", in.SilenceRemedy())...)
 }

@@ -25,7 +25,14 @@ func expectContactLines(t *testing.T, who string, log *bytes.Buffer, want ...str
 	if got := contactLines.FindAllString(log.String(), -1); !slices.Equal(got, want) {
 		t.Errorf("%s logged %q, want %q", who, got, want)
 	}
+	for line := range strings.Lines(log.String()) {
+		if (strings.Contains(line, "[WARN]") || strings.Contains(line, "started:")) && !strings.Contains(line, "network=wire") {
+			t.Errorf("%s does not name its network: %s", who, line)
+		}
+	}
 }
+
+func describeWire() string { return "wire" }
 
 // captureLogs returns the logs of the roles that start later. Read them after the roles have stopped.
 func (c *testCluster) captureLogs() map[protocol.Peer]*bytes.Buffer {
@@ -34,6 +41,7 @@ func (c *testCluster) captureLogs() map[protocol.Peer]*bytes.Buffer {
 		logs[o.Self] = new(bytes.Buffer)
 		o.Log = hclog.New(&hclog.LoggerOptions{Output: logs[o.Self]})
 		o.Timing = Timing{}
+		o.Network = describeWire
 	}
 	return logs
 }
@@ -97,7 +105,7 @@ func TestAStalledClientSuspectsJumboFramesAndLogsTheEnd(t *testing.T) {
 			var log bytes.Buffer
 			values := 0
 			_, err := RunClient(t.Context(), ClientOptions{
-				Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: c.cluster, Acceptors: 1, Window: 1,
+				Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: c.cluster, Acceptors: 1, Window: 1, Network: describeWire,
 				Transport: sizedTransport{c.net.Join(protocol.GroupClients), datagram}, Log: hclog.New(&hclog.LoggerOptions{Output: &log}),
 				Next: func() ([]byte, error) {
 					if values++; values > 3 {

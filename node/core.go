@@ -69,6 +69,7 @@ func openCore(o *Options, w wiring) (*core, error) {
 		order:   rank.NewOrder(o.environment.date),
 	}
 	c.in.OnHeartbeat = w.onHeartbeat
+	c.in.Network = o.Network
 	restored, err := c.openStore()
 	if err != nil {
 		return nil, err

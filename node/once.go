@@ -61,10 +61,13 @@ func (o *once) endTurn(_ context.Context, now protocol.Time) error {
 	if lacksSpace {
 		return fmt.Errorf("the output lacks decided values: %w up to the reserve; free space for %s, or drop old values with paxos trim", storage.ErrDiskFull, o.o.DataDir)
 	}
-	if !o.known {
-		return errUnconfirmed
+	switch {
+	case o.known:
+		return errFinished
+	case o.o.Network != nil:
+		return fmt.Errorf("%w (%s)", errUnconfirmed, o.o.Network())
 	}
-	return errFinished
+	return errUnconfirmed
 }
 
 func (o *once) deadline() protocol.Time {

@@ -24,6 +24,9 @@ type Options struct {
 	Quorum    protocol.Quorum
 	Transport transport.Transport
 	Log       hclog.Logger // gets its lines through a bounded queue, except in a Process
+	// Network, if not nil, describes Transport as it is now, such as its interface and the last error
+	// of a send. The start line and each message about silence include it. It must not block.
+	Network func() string
 
 	DataDir string
 	Init    bool // format an empty folder

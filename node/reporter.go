@@ -48,9 +48,9 @@ func (r *reporter) start(now protocol.Time) {
 	r.notifyMembers()
 	r.periodic.restart(now)
 	o, l := r.o, r.machine.List
-	o.Log.Info("started",
+	o.Log.Info("started", r.in.WithNetwork(
 		"role", o.Self.Role.String(), "id", o.Self.ID, "cluster", o.Cluster.String(), "acceptors", o.Quorum.Size(), "store", r.store.Identity().Store.String(),
-		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())
+		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())...)
 	r.logClusterVersion()
 	if o.Probe != nil {
 		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(now))

@@ -28,6 +28,8 @@ type Envelope struct {
 type Inbox struct {
 	// OnHeartbeat, if not nil, is called by Receive with the ballot and the source of each valid Heartbeat.
 	OnHeartbeat func(protocol.Ballot, netip.AddrPort)
+	// Network, if not nil, describes the network for the log.
+	Network func() string
 
 	transport transport.Transport
 	unicast   transport.Unicast // the same if it is one, else nil
@@ -142,7 +144,7 @@ func (in *Inbox) DiagnoseDrops(log hclog.Logger) bool {
 	}
 	if what, remedy := diagnosis(&in.drops, in.transport.Stats()); what != "" && !in.diagnosed {
 		in.diagnosed = true
-		log.Warn("received only datagrams "+what, append([]any{"remedy", remedy, "cluster", in.cluster.String()}, in.LogFields()...)...)
+		log.Warn("received only datagrams "+what, slices.Concat(in.WithNetwork("remedy", remedy, "cluster", in.cluster.String()), in.LogFields())...)
 	}
 	return in.diagnosed
 }
@@ -158,7 +160,7 @@ func (in *Inbox) Diagnose(log hclog.Logger) {
 		return
 	}
 	in.silenceLogged = true
-	log.Warn("received no datagrams", "remedy", in.SilenceRemedy())
+	log.Warn("received no datagrams", in.WithNetwork("remedy", in.SilenceRemedy())...)
 }
 
 // DiagnoseQuorum logs a warning, once, if fewer acceptors were heard than a majority. Where the network
@@ -168,11 +170,19 @@ func (in *Inbox) DiagnoseQuorum(log hclog.Logger, majority int) {
 		return
 	}
 	in.quorumLogged = true
-	log.Warn("received datagrams from too few acceptors", "acceptors", len(in.acceptors), "majority", majority, "remedy", in.SilenceRemedy())
+	log.Warn("received datagrams from too few acceptors", in.WithNetwork("acceptors", len(in.acceptors), "majority", majority, "remedy", in.SilenceRemedy())...)
 }
 
 // Warned reports whether Diagnose, DiagnoseDrops or DiagnoseQuorum has logged a warning.
 func (in *Inbox) Warned() bool { return in.diagnosed || in.silenceLogged || in.quorumLogged }
+
+// WithNetwork returns the fields of a log line, after one that describes the network, if that is known.
+func (in *Inbox) WithNetwork(fields ...any) []any {
+	if in.Network == nil {
+		return fields
+	}
+	return append([]any{"network", in.Network()}, fields...)
+}
 
 // SilenceRemedy returns what to do if processes that should be heard are not.
 func (in *Inbox) SilenceRemedy() string {
@@ -180,7 +190,7 @@ func (in *Inbox) SilenceRemedy() string {
 	if in.unicast != nil {
 		return start + "compare the addresses in their config files, and let the firewall admit UDP to them"
 	}
-	return start + "use the same --interface on all hosts; if multicast stops after some minutes, enable an IGMP querier on the switch; " +
+	return start + "use the same key and --interface on all hosts; if multicast stops after some minutes, enable an IGMP querier on the switch; " +
 		"if the network drops multicast, put the addresses of proposers and acceptors into the config file (paxos help config-file)"
 }
 

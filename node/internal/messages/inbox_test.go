@@ -128,13 +128,14 @@ func TestAProposerThatHearsTooFewAcceptorsReportsItOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	in.Network = func() string { return "wire" }
 	log := new(strings.Builder)
 	diagnose := func() { in.DiagnoseQuorum(hclog.New(&hclog.LoggerOptions{Output: log}), 2) }
 	acceptorSays(1)
 	acceptorSays(1)
 	diagnose()
 	diagnose()
-	if got := log.String(); strings.Count(got, "too few acceptors") != 1 || !strings.Contains(got, "acceptors=1") {
+	if got := log.String(); strings.Count(got, "too few acceptors") != 1 || !strings.Contains(got, "network=wire acceptors=1") {
 		t.Errorf("after one acceptor: logged %q", got)
 	}
 	in.quorumLogged = false
