@@ -53,10 +53,10 @@ func (p Protection) CheckBind(address string, listen func(address string) (net.L
 }
 
 // CheckInterface returns an error if the process must not use a network interface.
-// One that does not exist yet is not the loopback interface.
+// One that does not exist yet is not the loopback interface. "lo" is, also where the system calls it lo0.
 func (p Protection) CheckInterface(name string) error {
 	found, err := net.InterfaceByName(name)
-	return p.check("interface "+name, err == nil && found.Flags&net.FlagLoopback != 0)
+	return p.check("interface "+name, name == "lo" || err == nil && found.Flags&net.FlagLoopback != 0)
 }
 
 func (p Protection) check(place string, loopback bool) error {
