@@ -48,6 +48,8 @@ type start struct {
 	Role string
 	Pid  int
 	Args []string
+
+	Insecure string // the value of PAXOS_INSECURE
 }
 
 // flag returns the value of a flag, or "" if it is missing.
@@ -67,7 +69,7 @@ func (s start) has(name string) bool { return slices.Contains(s.Args, name) }
 func runFake(dir, role string, args []string) error {
 	ended := make(chan os.Signal, 1)
 	signal.Notify(ended, syscall.SIGTERM)
-	s := start{Role: role, Pid: os.Getpid(), Args: args}
+	s := start{Role: role, Pid: os.Getpid(), Args: args, Insecure: os.Getenv("PAXOS_INSECURE")}
 	list := filepath.Join(dir, "list-"+s.flag("--run-key"))
 	err := fakeStore(s)
 	if err == nil && role == "acceptor" {

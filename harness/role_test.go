@@ -139,6 +139,20 @@ func TestTheInterfaceIsLoopbackUnlessNamed(t *testing.T) {
 	}
 }
 
+// Without the variable, the binary refuses an interface or addresses that a harness names.
+func TestRolesMayLeaveLoopbackWithoutAKeyUnlessForbidden(t *testing.T) {
+	for env, want := range map[string]string{"": "true", "PAXOS_INSECURE=false": "false"} {
+		t.Run(want, func(t *testing.T) {
+			p := newFakeWorkspace(t)
+			p.env = append(p.env, env)
+			p.run(p.script("run.sh", oneAcceptor))
+			if got := readStarts(t, p.dir)[0].Insecure; got != want {
+				t.Errorf("PAXOS_INSECURE is %q, want %q", got, want)
+			}
+		})
+	}
+}
+
 func TestTheBinaryIsFoundBesideTheScriptsOrInPath(t *testing.T) {
 	p := newWorkspace(t)
 	echo := "#!/bin/sh\necho \"found $0\"\n"

@@ -14,9 +14,6 @@ import (
 
 // Two runs with the default settings would form one cluster and read each other's values.
 func TestTwoRunsWithDefaultSettingsDoNotMeet(t *testing.T) {
-	for _, name := range []string{cli.EnvInterface, cli.EnvCluster, cli.EnvKeyFile} {
-		t.Setenv(name, "")
-	}
 	dir, elsewhere := t.TempDir(), t.TempDir()
 	config := dir + "/paxos.conf"
 	writeFile(t, config, strings.ReplaceAll(testConfig, "239.255.7.1", "239.0.0.1"))
@@ -26,7 +23,7 @@ func TestTwoRunsWithDefaultSettingsDoNotMeet(t *testing.T) {
 	ok(t, err)
 	defer network.Close()
 	start := func(dir string, args ...string) *programProcess {
-		return programWithin(t, network.Within(1), dir, os.DevNull, append(args, "--interface", "lo")...)
+		return programWithin(t, network.Within(1), dir, os.DevNull, args...)
 	}
 	learner := func(dir, id string) *programProcess { return start(dir, "learner", "--id", id, "--init") }
 	starts := func(what string, p *programProcess) {

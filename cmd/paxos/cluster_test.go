@@ -180,7 +180,7 @@ func TestAnInterruptedClientReportsThatItIsNotDone(t *testing.T) {
 func TestAMissingStoreIsRefusedWithoutInit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "c.conf", testConfig)
-	failsWith(t, cli.ExitRefused, []string{"acceptor", "--id", "1", "--config", "c.conf", "--interface", "lo"}, "--init")
+	failsWith(t, cli.ExitRefused, []string{"acceptor", "--id", "1", "--config", "c.conf", "--run-key", t.TempDir()}, "--init")
 }
 
 func TestTheDemoPassesItsOwnChecks(t *testing.T) {

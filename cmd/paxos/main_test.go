@@ -106,7 +106,7 @@ func TestWrongUsageExitsWith2AndReportsWhatToDo(t *testing.T) {
 		{"acceptor --id 1 --receive-buffer -1", "--receive-buffer"},
 		{"acceptor --id 1 --config good.conf --interface none0 --receive-buffer 4294967296", "--receive-buffer 4294967296: want 0 to 2147483647"},
 		{"acceptor --id 1 --checkpoint-bytes -1", "--checkpoint-bytes"},
-		{"client --id 1 --config good.conf --interface none0", "none0"},
+		{"client --id 1 --config good.conf --interface none0 --insecure", "none0"},
 		{"acceptor --id 1 --metrics everywhere", `--metrics (PAXOS_METRICS): invalid listen address "everywhere"`},
 		{"client --id 1 --metrics 65536", `invalid listen address "65536"`},
 		{"acceptor --id 1 --pprof", "--pprof requires --metrics"},
@@ -203,7 +203,7 @@ func TestACancelledRoleEndsWithoutHavingStarted(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "good.conf", testConfig)
 	var out, errOut bytes.Buffer
-	code := run(ctx, []string{"acceptor", "--id", "1", "--config", "good.conf", "--interface", "lo", "--init"}, strings.NewReader(""), &out, &errOut)
+	code := run(ctx, []string{"acceptor", "--id", "1", "--config", "good.conf", "--run-key", t.TempDir(), "--init"}, strings.NewReader(""), &out, &errOut)
 	if code != cli.ExitOK {
 		t.Errorf("exit code %d: %s", code, errOut.String())
 	}

@@ -28,8 +28,9 @@ func inNetwork(t *testing.T, beside string, args ...string) *programProcess {
 func TestARoleWarnsWhereItReachesThisHostOnly(t *testing.T) {
 	const warning = "only the loopback interface is up"
 	for args, warnings := range map[string]int{
-		"acceptor --id 1 --config paxos.conf --init":                1,
-		"acceptor --id 1 --config paxos.conf --interface lo --init": 0,
+		"acceptor --id 1 --config paxos.conf --init --insecure":                1,
+		"acceptor --id 1 --config paxos.conf --init --insecure --interface lo": 0,
+		"acceptor --id 1 --config paxos.conf --init":                           0,
 	} {
 		p := inNetwork(t, "true", strings.Fields(args)...)
 		p.until("the acceptor to start", func() bool { return strings.Contains(p.stderr(), "started: ") })
@@ -47,7 +48,7 @@ func TestAnAddressThatIsNotUpYetIsWaitedFor(t *testing.T) {
 		{"server --cluster servers --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
 		{"server --cluster servers --node 192.0.2.7:5000 --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
 		{"server --cluster servers --node 192.0.2.7:5000 --listen 127.0.0.1:5000 --init --metrics 192.0.2.7:9100", "ip address add 192.0.2.7/32 dev lo", "serving: "},
-		{"acceptor --id 1 --config paxos.conf --interface later0 --init", "ip link add later0 type veth peer name later1; ip link set later1 up; ip link set later0 up", "started: "},
+		{"acceptor --id 1 --config paxos.conf --interface later0 --insecure --init", "ip link add later0 type veth peer name later1; ip link set later1 up; ip link set later0 up", "started: "},
 		{"acceptor --id 1 --config paxos.conf --interface lo --init --metrics 192.0.2.7:9100", "ip address add 192.0.2.7/32 dev lo", "started: "},
 	} {
 		for _, up := range []string{c.up, ""} {

@@ -34,6 +34,8 @@ main() {
 
     find_binary
     local flags=(--id "$id" --config "$conf")
+    # A harness has no key, and may name an interface or addresses to run on several hosts.
+    export PAXOS_INSECURE=${PAXOS_INSECURE:-true}
     names_interface || flags+=(--interface lo)
     choose_place
     [[ -n $run_key ]] && flags+=(--run-key "$run_key")

@@ -51,6 +51,11 @@ cluster. Clients and learners need no address:
   proposers 10.0.0.1:6000 10.0.0.2:6000
   acceptors 10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000
 
+Without a key, all processes stay on the loopback interface, and refuse to start if their
+settings name another interface, or addresses beyond loopback. For several hosts, generate a
+key once and copy it to each of them (see 'paxos keygen --help'). The flag --insecure lets
+every host in without a key; the file has no such setting.
+
 The file may also be a JSON object with the same keys, as in the course's harness of 2026:
 {"n": "3", "clients": {"ip": "239.0.0.1", "port": 5000}, ...}; "n" is acceptor_count.
 
@@ -59,24 +64,25 @@ The file may also be a JSON object with the same keys, as in the course's harnes
   timeout          seconds between two values of a client; default 0
   acceptor_count   number of acceptors at the first start, 1 to 63; default 3; never
                    change it
-  interface        for multicast: network interface; default: chosen by the routes
+  interface        for multicast: network interface; default: lo, or with a key or
+                   --insecure chosen by the routes
   ttl              for multicast: maximum number of networks that a datagram crosses;
                    default 1
   cluster          name that separates clusters on one network; required without
                    multicast
   key_file         file with the key that authenticates datagrams, relative to the config
-                   file, without white space; default: no authentication
+                   file, without white space; default: none
   clock_tolerance  with a key: seconds that the clocks of two hosts may differ, 1 to
                    86400; default 60
   port_check       on or off: when a heartbeat is late, send an empty unicast datagram to
                    the leader's port, to replace a dead leader without a timeout;
                    default: off with multicast, otherwise on
 
-All processes on one network that use the default settings are one cluster. Give each
-cluster its own name from the first start, because a store belongs to the cluster that it
-was created for. With default settings, a role refuses to start while the same role and id
-runs from another folder of this host, and a client while only other users run the cluster;
-to join that cluster on purpose, name a config file with its groups.`,
+All processes that reach each other, and have the same settings and key, are one cluster.
+Give each cluster its own name from the first start, because a store belongs to the cluster
+that it was created for. A role refuses to start while the same role and id runs in its
+cluster from another folder of this host. With default settings, a client refuses while only
+other users run the cluster; to join it on purpose, name a config file with its groups.`,
 		},
 		{
 			Use:   "conventions",
@@ -100,13 +106,15 @@ Wherever a command takes --json, it also takes --output json and -o json.`,
   PAXOS_INTERFACE  like --interface
   PAXOS_CLUSTER    like --cluster
   PAXOS_KEY_FILE   like --key-file
+  PAXOS_INSECURE   like --insecure, if it is true or 1
   PAXOS_METRICS    like --metrics
   PAXOS_LOG_LEVEL  like --log-level
   PAXOS_WINDOW     like --window of 'paxos client'
 
 'paxos server' has a variable for each flag except --init and --join: PAXOS_DATA_DIR is like
 --data-dir, and PAXOS_CLUSTER names the cluster file. 'demo', 'bench' and 'torture' ignore
-all of these; 'start-servers' passes on only PAXOS_LOG_LEVEL and PAXOS_METRICS.
+all of these. 'start-servers' reads PAXOS_INSECURE and the variables for tokens and
+certificates, and passes on PAXOS_LOG_LEVEL and PAXOS_METRICS.
 
   TMPDIR           folder for the temporary stores of 'demo', 'bench' and
                    'start-servers', and for a backup that is read from stdin
@@ -115,7 +123,7 @@ all of these; 'start-servers' passes on only PAXOS_LOG_LEVEL and PAXOS_METRICS.
   GOTRACEBACK      crash: write a core dump after a panic; it contains keys and values
 
 A flag overrides its variable, which overrides the config file. An empty variable counts
-as not set; one for a token, key or certificate causes a warning.`,
+as not set; one for a token, key or certificate is an error.`,
 		},
 	}
 }

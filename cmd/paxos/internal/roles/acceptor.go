@@ -35,7 +35,7 @@ has caught up. Leave acceptor_count unchanged.`,
   # an additional acceptor, after: paxos acceptors add 4 --config paxos.conf
   paxos acceptor --id 4 --config paxos.conf --join
 
-  # on a single host, with another data folder
-  paxos acceptor --id 1 --config paxos.conf --interface lo --data-dir /var/lib/paxos/acceptor-1`,
+  # one of several hosts, each with a copy of the same key
+  paxos acceptor --id 1 --config paxos.conf --key-file paxos.key --interface eth0`,
 	}, func(cmd *cobra.Command, o node.Options) error { return node.Run(cmd.Context(), o) })
 }

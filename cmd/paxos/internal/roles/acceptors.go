@@ -112,13 +112,14 @@ func (f *acceptorsFlags) run(cmd *cobra.Command, args []string, do acceptorsChan
 	}
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), timeout, fmt.Errorf("no answer within %s", timeout))
 	defer cancel()
-	return errors.Join(f.do(ctx, cmd.OutOrStdout(), o.Observer, id, do), o.Stop())
+	return errors.Join(f.do(ctx, cmd.OutOrStdout(), o, id, do), o.Stop())
 }
 
 // Observer is a node.Observer with the settings of its cluster.
 type Observer struct {
 	*node.Observer
 	settings settings
+	link     link
 }
 
 // Observer joins the network as a learner with a random id that no member has.
@@ -128,29 +129,34 @@ func (f *Flags) Observer(cmd *cobra.Command) (*Observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := s.open()
+	l, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	o, err := node.StartObserver(node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log})
+	o, err := node.StartObserver(node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe, Log: s.log})
 	if err != nil {
 		return nil, err
 	}
-	return &Observer{Observer: o, settings: s}, nil
+	return &Observer{Observer: o, settings: s, link: l}, nil
+}
+
+// Unreachable describes the error of a request that the cluster has not answered.
+func (o *Observer) Unreachable(err error) error {
+	return fmt.Errorf("no leading proposer with a majority of the acceptors can be reached: %w (%s)", err, o.link.describe())
 }
 
 // observerID returns a random id from the upper half of the range, which no role uses.
 func observerID() uint32 { return 1<<31 | rand.Uint32() }
 
 // do makes the change, if there is one, and prints the acceptors.
-func (f *acceptorsFlags) do(ctx context.Context, out io.Writer, o *node.Observer, id protocol.NodeID, change acceptorsChange) error {
+func (f *acceptorsFlags) do(ctx context.Context, out io.Writer, o *Observer, id protocol.NodeID, change acceptorsChange) error {
 	// Ask first, to distinguish a cluster that does not answer from a
 	// change that does not complete.
 	if _, _, err := o.Acceptors(ctx); err != nil {
-		return fmt.Errorf("no leading proposer with a majority of the acceptors can be reached: %w", err)
+		return o.Unreachable(err)
 	}
 	if change != nil {
-		if err := change(o, ctx, id); err != nil {
+		if err := change(o.Observer, ctx, id); err != nil {
 			return fmt.Errorf("acceptor %s: %w", id, err)
 		}
 	}

@@ -82,16 +82,19 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkClient(); err != nil {
+		return err
+	}
 	page, err := s.flags.monitoring.Listen()
 	if err != nil {
 		return err
 	}
 	defer page.Close()
-	t, err := s.open()
+	l, err := s.open()
 	if err != nil {
 		return err
 	}
-	next, err := f.source(t.MaxDatagram(), s.config.Acceptors)
+	next, err := f.source(l.transport.MaxDatagram(), s.config.Acceptors)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
@@ -106,7 +109,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
-		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: t, Log: s.log,
+		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: l.transport, Network: l.describe, Log: s.log,
 		Next:     in.next,
 		Sent:     latencies.sent,
 		Acked:    latencies.acked,
@@ -117,7 +120,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	})
 	status.Clear()
 	if err != nil {
-		err = unfinished(report, err)
+		err = unfinished(report, err, l)
 	}
 	if err != nil && !in.sentAll(report.Submitted) {
 		err = fmt.Errorf("%w; any input from line %d on was not sent", err, report.Submitted+1)
@@ -174,9 +177,10 @@ func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport
 }
 
 // unfinished adds to err how many values were acknowledged, and how many have an unknown outcome.
-func unfinished(r node.ClientReport, err error) error {
+// The network may be the reason for the latter.
+func unfinished(r node.ClientReport, err error, l link) error {
 	if open := r.Submitted - r.Acked; open > 0 {
-		return fmt.Errorf("%w; %s, outcome of %d more unknown", err, acknowledged(r), open)
+		return fmt.Errorf("%w; %s, outcome of %d more unknown (%s)", err, acknowledged(r), open, l.describe())
 	}
 	return fmt.Errorf("%w; %s, none pending", err, acknowledged(r))
 }

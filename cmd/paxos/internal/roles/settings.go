@@ -11,16 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/cmd/paxos/internal/runs"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/config"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
-	"paxos/transport"
 	"paxos/transport/multicast"
 	"paxos/transport/sealed"
-	"paxos/transport/unicast"
 )
 
 // defaultReserves are the defaults of --reserve. By default all roles share a volume, on which the learners
@@ -33,6 +30,9 @@ var defaultReserves = map[protocol.Role]rebuilds.Reserve{
 	protocol.RoleLearner:  {Bytes: 80 << 20, Percent: 32},
 }
 
+const loopbackHelp = `Without a key or --insecure, the process stays on the loopback interface. For a cluster on
+several hosts, see 'paxos keygen --help'.`
+
 // Flags are the flags of all roles.
 type Flags struct {
 	id            uint32
@@ -41,6 +41,7 @@ type Flags struct {
 	cluster       string
 	runKey        string
 	keyFile       string
+	insecure      bool
 	LogLevel      string // default of --log-level; empty: info
 	receiveBuffer int
 	monitoring    cli.Monitoring
@@ -61,7 +62,7 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	_ = cmd.MarkFlagRequired("id")
 	f.RegisterNetwork(cmd)
 	cli.FlagsAsArguments(cmd, 0, "id", "config")
-	cmd.Long += fmt.Sprintf("\n\n'paxos %s N FILE' is short for --id and --config.", role)
+	cmd.Long += fmt.Sprintf("\n\n%s\n\n'paxos %s N FILE' is short for --id and --config.", loopbackHelp, role)
 	cli.QueueStderr(cmd)
 	f.monitoring.Register(cmd)
 	if role != protocol.RoleClient {
@@ -84,10 +85,11 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 func (f *Flags) RegisterNetwork(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Config, "config", "", "config `FILE` (default: the groups 239.0.0.1, ports 5000 to 8000); see 'paxos help config-file'")
-	flags.StringVar(&f.iface, "interface", "", "network `INTERFACE` for multicast, such as eth0; lo keeps all traffic on this host (also "+cli.EnvInterface+", config key interface; default: chosen by the routes)")
+	flags.StringVar(&f.iface, "interface", "", "network `INTERFACE` for multicast, such as eth0; lo keeps all traffic on this host (also "+cli.EnvInterface+", config key interface; default: lo, or with a key or --insecure chosen by the routes)")
 	flags.StringVar(&f.cluster, "cluster", "", "`NAME` that separates clusters on one network; required without multicast (also "+cli.EnvCluster+", config key cluster)")
 	flags.StringVar(&f.runKey, "run-key", "", "`KEY` that separates runs of an unnamed cluster on the same groups")
-	cli.ProtectingFileVar(flags, &f.keyFile, "key-file", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+cli.EnvKeyFile+", config key key_file; default: no authentication)")
+	cli.ProtectingFileVar(flags, &f.keyFile, "key-file", "`FILE` with the key that authenticates datagrams, the same for all processes (also "+cli.EnvKeyFile+", config key key_file); without a key, the process stays on loopback")
+	cli.InsecureVar(flags, &f.insecure, "without a key, leave loopback: any host that reaches the cluster can then read, forge and drop values")
 	cli.RegisterLog(cmd, cmp.Or(f.LogLevel, "info"))
 	flags.IntVar(&f.receiveBuffer, "receive-buffer", multicast.DefaultBuffer, "requested size of the socket buffers in `BYTES`; 0: system default")
 }
@@ -131,8 +133,8 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	if s.log, err = cli.NewLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.LogLevel, "info")); err != nil {
 		return s, err
 	}
-	if f.keyFile == "" {
-		cli.WarnIfEmpty(s.log, cli.EnvKeyFile)
+	if err = cli.ProtectionsFromEnvironment(cmd); err != nil {
+		return s, err
 	}
 	if err = f.monitoring.Resolve(cmd); err != nil {
 		return s, err
@@ -141,6 +143,9 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 		return s, err
 	}
 	if s.secret, err = readSecret(s.config.KeyFile, s.log); err != nil {
+		return s, err
+	}
+	if err = s.confine(); err != nil {
 		return s, err
 	}
 	s.cluster = s.config.ClusterID(f.runKey)
@@ -178,104 +183,12 @@ func (f *Flags) loadConfig(cmd *cobra.Command) (config.Config, error) {
 	}
 	c.Interface = cli.FlagOrEnv(cmd, "interface", cli.EnvInterface, c.Interface)
 	c.Cluster = cli.FlagOrEnv(cmd, "cluster", cli.EnvCluster, c.Cluster)
-	c.KeyFile = cli.FlagOrEnv(cmd, "key-file", cli.EnvKeyFile, c.KeyFile)
+	c.KeyFile = cmp.Or(f.keyFile, c.KeyFile) // resolve has applied the variable
 	if c.Peers != nil && c.Cluster == "" {
 		// Another cluster may get the address of a former process. An acceptor must not vote in both.
 		return c, fmt.Errorf("%s: without multicast, a cluster needs a name: add a line like \"cluster my-cluster\", the same on all hosts and not that of another cluster", f.Config)
 	}
 	return c, nil
-}
-
-// checkAlone returns an error if another run with the default settings is active on this host (see
-// runs.Enter), because the two would mix. To join that cluster on purpose, name a config file.
-func (s settings) checkAlone() error {
-	if !s.defaults {
-		return nil
-	}
-	other, err := runs.Enter(s.cluster, s.self, s.folder)
-	if err != nil {
-		s.log.Debug("check for other clusters with default settings failed", "error", err)
-	}
-	if other == nil {
-		return nil
-	}
-	return cli.Fail(cli.ExitFailed, fmt.Errorf("another cluster with default settings runs on this host (%s); "+
-		"stop it, or create a separate cluster with its own name (--cluster NAME or %s for all its processes) and new stores; to join the other cluster, name its config file (--config FILE)", other, cli.EnvCluster))
-}
-
-// network is a transport of the roles, with what the log reports about it.
-type network interface {
-	transport.Transport
-	Interface() string
-	Loopback() bool
-	ReceiveBuffer() int
-}
-
-// join joins the role's multicast groups, or opens its address if the config file has addresses.
-func (s settings) join() (network, error) {
-	if s.config.Peers != nil {
-		return unicast.Open(unicast.Options{
-			Self: s.self, Peers: *s.config.Peers, ReceiveBuffer: s.flags.receiveBuffer, SendBuffer: s.flags.receiveBuffer,
-		})
-	}
-	return multicast.Open(multicast.Options{
-		Groups:        s.config.Groups,
-		Join:          s.groups,
-		Interface:     s.config.Interface,
-		TTL:           s.config.TTL,
-		ReceiveBuffer: s.flags.receiveBuffer,
-		SendBuffer:    s.flags.receiveBuffer,
-	})
-}
-
-// open joins the network. Its errors name the setting to change.
-func (s settings) open() (transport.Transport, error) {
-	if err := s.checkAlone(); err != nil {
-		return nil, err
-	}
-	t, err := s.join()
-	if err != nil {
-		return nil, cli.Fail(cli.NetworkExitCode(err), err)
-	}
-	s.log.Debug("network", "interface", t.Interface(), "receive_buffer", t.ReceiveBuffer(), "datagram_bytes", t.MaxDatagram(), "window_bytes", t.Window())
-	if s.config.Peers == nil && s.config.Interface == "" && t.Loopback() {
-		s.log.Warn("only the loopback interface is up: other hosts are unreachable; set --interface to wait for a network interface", "interface", t.Interface())
-	}
-	return s.seal(t, t.Interface(), t.Loopback())
-}
-
-// readSecret reads the key file, and warns if other users can read or change it.
-// It returns nil if path is empty.
-func readSecret(path string, log hclog.Logger) (sealed.Secret, error) {
-	if path == "" {
-		return nil, nil
-	}
-	secret, err := sealed.ReadSecret(path)
-	if err != nil {
-		return nil, err
-	}
-	exposed, err := sealed.Exposed(path)
-	if exposed {
-		log.Warn("key file is readable by other users; run chmod 600 on it, and generate a new key if it may have been read", "key_file", path)
-	}
-	return secret, err
-}
-
-// seal adds authentication to a transport if there is a key, and else logs a warning.
-// It closes the transport on an error.
-func (s settings) seal(t transport.Transport, iface string, loopback bool) (transport.Transport, error) {
-	if s.secret == nil {
-		if !loopback {
-			s.log.Warn("datagrams are NOT AUTHENTICATED: any host that can send to the groups can join this cluster, stop it, and forge values; "+
-				"generate a key with paxos keygen and set --key-file FILE on all processes", "interface", iface)
-		}
-		return t, nil
-	}
-	wrapped, err := sealed.Wrap(t, sealed.Options{Secret: s.secret, Cluster: s.cluster, Tolerance: s.config.ClockTolerance})
-	if err != nil {
-		return nil, errors.Join(cli.Fail(cli.ExitUsage, err), t.Close())
-	}
-	return wrapped, nil
 }
 
 // roleRunner runs a role until the command's context is done.
@@ -297,18 +210,23 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 	if err != nil {
 		return err
 	}
+	leave, err := s.enter()
+	if err != nil {
+		return err
+	}
+	defer leave()
 	defer cli.OnHangup(func() {})() // ignore SIGHUP: all roles must change their key together
 	page, err := cli.RetryUntilUp(cmd.Context(), s.log, s.flags.monitoring.Listen)
 	if err != nil {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
 	defer page.Close()
-	t, err := cli.RetryUntilUp(cmd.Context(), s.log, s.open)
+	l, err := cli.RetryUntilUp(cmd.Context(), s.log, s.open)
 	if err != nil {
 		return cli.IgnoreIfStopped(cmd.Context(), err)
 	}
 	err = run(cmd, node.Options{
-		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t,
+		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
 		HoldVersion: int(s.flags.hold), ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)),

@@ -14,13 +14,18 @@ import (
 // resolved returns the settings that a role derives from flags.
 func resolved(t *testing.T, role protocol.Role, args ...string) settings {
 	t.Helper()
+	s, err := resolveArgs(t, role, args...)
+	ok(t, err)
+	return s
+}
+
+func resolveArgs(t *testing.T, role protocol.Role, args ...string) (settings, error) {
+	t.Helper()
 	var f Flags
 	cmd := &cobra.Command{Use: role.String()}
 	f.register(cmd, role)
 	ok(t, cmd.ParseFlags(append(args, "--id", "1")))
-	s, err := f.resolve(cmd, role)
-	ok(t, err)
-	return s
+	return f.resolve(cmd, role)
 }
 
 func TestAFlagGoesBeforeTheEnvironmentBeforeTheConfig(t *testing.T) {
@@ -34,7 +39,7 @@ func TestAFlagGoesBeforeTheEnvironmentBeforeTheConfig(t *testing.T) {
 		{name: "flag", config: "by-config", env: "by-env", flag: "by-flag", want: "by-flag"},
 		{name: "flag alone", flag: "by-flag", want: "by-flag"},
 	} {
-		text, args := testConfig, []string{"--config", path}
+		text, args := testConfig, []string{"--config", path, "--insecure"}
 		if c.config != "" {
 			text += "interface " + c.config + "\ncluster " + c.config + "\n"
 		}

@@ -46,11 +46,11 @@ func (o *Observer) Surveyor() (*Surveyor, error) {
 
 func (s settings) surveyor() (*Surveyor, error) {
 	s.groups = append(s.self.Role.Joins(), protocol.GroupProposers) // see node.Survey
-	t, err := s.open()
+	l, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	o := node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: t, Log: s.log}
+	o := node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe, Log: s.log}
 	if s.config.Peers != nil {
 		for i := range s.config.Peers[protocol.GroupAcceptors] {
 			o.Seeds = append(o.Seeds, protocol.NodeID(i+1))
@@ -78,7 +78,9 @@ func (s *Surveyor) Status(ctx context.Context, timeout time.Duration) (*Status, 
 	if ctx.Err() != nil { // an acceptor that had no time to answer must not be shown as silent
 		return nil, ctx.Err()
 	}
-	return newStatus(found, slices.Concat(s.options.Quorum.Members(), s.options.Seeds)), nil
+	status := newStatus(found, slices.Concat(s.options.Quorum.Members(), s.options.Seeds))
+	status.network = s.options.Network()
+	return status, nil
 }
 
 // Status is the state of the roles, and the output of --json.
@@ -91,6 +93,8 @@ type Status struct {
 
 	ClusterVersion int                        `json:"cluster_version,omitempty"` // 0: unknown
 	Versions       []listclient.MemberVersion `json:"versions,omitempty"`        // of the members, as far as they are known
+
+	network string // through which the query went
 }
 
 type acceptorStatus struct {
@@ -181,11 +185,16 @@ func (s *Status) count(role string) (all, answering int) {
 
 // Err returns why there is no leader, or nil if there is one.
 func (s *Status) Err() error {
+	if s.Leader != 0 {
+		return nil
+	}
+	return fmt.Errorf("%w (%s)", s.whyNoLeader(), s.network)
+}
+
+func (s *Status) whyNoLeader() error {
 	voters, answering := s.count(roleVoter)
 	_, unknown := s.count(roleUnknown)
 	switch {
-	case s.Leader != 0:
-		return nil
 	case unknown > 0:
 		return errors.New("no leader answers")
 	case voters == 0:

@@ -85,6 +85,7 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 			time.Sleep(10 * time.Second) // for an election
 			self := protocol.Peer{Role: protocol.RoleClient, ID: 1}
 			s := Surveyor{options(cluster, self, protocol.GroupClients, protocol.GroupProposers)}
+			s.options.Network = func() string { return "in memory" }
 			defer s.Close()
 			status, err := s.Status(t.Context(), 200*time.Millisecond)
 			ok(t, err)

@@ -2,7 +2,6 @@ package runs
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"net"
@@ -12,8 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
-	"syscall"
 
 	"paxos/protocol"
 )
@@ -33,47 +30,74 @@ func (r Run) String() string {
 	return fmt.Sprintf("%s, process %d of user %s, in %q", r.Name, r.PID, r.User, r.Dir)
 }
 
-// Enter returns a process of the cluster that belongs to another run, or nil if there
-// is none. For a role, this is a process with the same role and ID that was started
-// in another directory, because the two would conflict. For a client, it is a role of
-// another user, if no role belongs to the client's user or to root. If there is no
-// other run, Enter registers a role until its process ends. It may be called
-// repeatedly. On systems without /proc it returns an error, which callers may ignore.
-func Enter(cluster protocol.ClusterID, self protocol.Peer, dir string) (*Run, error) {
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return nil, fmt.Errorf("look for other runs: %w", err)
+// Cluster identifies the processes that hear each other.
+type Cluster struct {
+	ID protocol.ClusterID
+	// Defaults is set if this process has the default settings, so that it may meet the others by accident.
+	Defaults bool
+}
+
+// prefix returns how the names of the sockets of the cluster's roles begin.
+func (c Cluster) prefix() string {
+	if c.Defaults {
+		return fmt.Sprintf("@paxos/%s/", c.ID)
 	}
-	list, err := os.ReadFile("/proc/net/unix")
-	if err != nil {
-		return nil, fmt.Errorf("look for other runs: %w", err)
+	return fmt.Sprintf("@paxos/%s+/", c.ID)
+}
+
+// Enter registers a role until leave is called or the process ends. If the same role and ID
+// runs in the cluster from another directory, Enter returns that process instead.
+// On systems without /proc it returns an error, which callers may ignore. leave is never nil.
+func Enter(c Cluster, self protocol.Peer, dir string) (other *Run, leave func(), err error) {
+	leave = func() {}
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, leave, fmt.Errorf("look for other runs: %w", err)
 	}
-	prefix := fmt.Sprintf("@paxos/%s/", cluster)
-	all := parse(string(list), prefix)
+	all, err := registered(Cluster{ID: c.ID, Defaults: true}, Cluster{ID: c.ID})
+	if err != nil {
+		return nil, leave, err
+	}
 	me := Run{
 		Name: fmt.Sprintf("%s-%d", self.Role, self.ID), PID: os.Getpid(), Dir: dir,
 		uid: owner(), folder: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(dir))),
 	}
-	if self.Role == protocol.RoleClient {
-		const root = "0" // whose roles serve all users
-		if len(all) == 0 || me.uid == root || slices.ContainsFunc(all, func(r Run) bool { return r.uid == me.uid || r.uid == root }) {
-			return nil, nil
-		}
-		return &all[0], nil
-	}
+	// A second start from the same folder is left to the lock of the store, whose message is more precise.
 	if i := slices.IndexFunc(all, func(r Run) bool { return r.Name == me.Name && r.folder != me.folder }); i >= 0 {
-		return &all[i], nil
+		return &all[i], leave, nil
 	}
-	socket, err := net.ListenPacket("unixgram", me.socket(prefix))
-	if err != nil && !errors.Is(err, syscall.EADDRINUSE) { // in use: this process has bound it already
-		return nil, fmt.Errorf("make this process known to other runs: %w", err)
+	socket, err := net.ListenPacket("unixgram", me.socket(c.prefix()))
+	if err != nil {
+		return nil, leave, fmt.Errorf("make this process known to other runs: %w", err)
 	}
-	sockets.Store(socket, true)
-	return nil, nil
+	return nil, func() { _ = socket.Close() }, nil // it has no data to lose
 }
 
-// sockets holds the sockets of Enter, which would be closed as garbage otherwise.
-var sockets sync.Map
+// OfOtherUser returns a role that a client would reach by accident, or nil: both have the default
+// settings, and no such role belongs to the client's user or to root. Errors are like those of Enter.
+func OfOtherUser(c Cluster) (*Run, error) {
+	const root = "0" // whose roles serve all users
+	me := owner()
+	if !c.Defaults || me == root {
+		return nil, nil
+	}
+	all, err := registered(c)
+	if len(all) == 0 || slices.ContainsFunc(all, func(r Run) bool { return r.uid == me || r.uid == root }) {
+		return nil, err
+	}
+	return &all[0], nil
+}
+
+// registered returns the roles that have entered one of the clusters.
+func registered(clusters ...Cluster) (all []Run, err error) {
+	list, err := os.ReadFile("/proc/net/unix")
+	if err != nil {
+		return nil, fmt.Errorf("look for other runs: %w", err)
+	}
+	for _, c := range clusters {
+		all = append(all, parse(string(list), c.prefix())...)
+	}
+	return all, nil
+}
 
 // owner returns the ID of the user who started the process, even through sudo.
 func owner() string { return cmp.Or(os.Getenv("SUDO_UID"), strconv.Itoa(os.Getuid())) }

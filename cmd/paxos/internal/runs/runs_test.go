@@ -1,18 +1,20 @@
 package runs
 
 import (
+	"errors"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"paxos/protocol"
 )
 
 func TestOnlyOtherRunsOfTheSameClusterAreFound(t *testing.T) {
-	// Names of runs remain until the process ends, so each test run uses a new cluster.
-	cluster := protocol.ClusterID(rand.Uint64())
+	cluster := Cluster{ID: protocol.ClusterID(rand.Uint64()), Defaults: true}
+	configured, other := Cluster{ID: cluster.ID}, Cluster{ID: cluster.ID + 1}
 	const (
 		alice     = "4000000001"
 		bob       = "4000000002"
@@ -22,7 +24,7 @@ func TestOnlyOtherRunsOfTheSameClusterAreFound(t *testing.T) {
 	dir, elsewhere := filepath.Join(t.TempDir(), sameAtEnd), filepath.Join(t.TempDir(), sameAtEnd)
 	for _, c := range []struct {
 		what    string
-		cluster protocol.ClusterID
+		cluster Cluster
 		user    string
 		self    protocol.Peer
 		dir     string
@@ -34,7 +36,13 @@ func TestOnlyOtherRunsOfTheSameClusterAreFound(t *testing.T) {
 		{"another number from another folder", cluster, alice, protocol.Peer{Role: protocol.RoleAcceptor, ID: 2}, elsewhere, ""},
 		{"a client", cluster, alice, client, dir, ""},
 		{"a client of the same number from another folder", cluster, alice, client, elsewhere, ""},
-		{"another cluster", cluster + 1, bob, acceptor, dir, ""},
+		{"the same number from another folder, with a config file", configured, alice, acceptor, elsewhere, "acceptor-1"},
+		{"another cluster, with a config file", other, alice, acceptor, elsewhere, ""},
+		{"the same there from another folder", other, alice, acceptor, dir, "acceptor-1"},
+		{"the same there with default settings", Cluster{ID: other.ID, Defaults: true}, alice, acceptor, dir, "acceptor-1"},
+		{"another user's client there", other, bob, client, dir, ""},
+		{"another user's client there, with default settings", Cluster{ID: other.ID, Defaults: true}, bob, client, dir, ""},
+		{"another user's client with a config file", configured, bob, client, dir, ""},
 		{"another user's client", cluster, bob, client, dir, "acceptor-"},
 		{"another user's acceptor of the same number", cluster, bob, acceptor, elsewhere, "acceptor-1"},
 		{"the first again, as the other user has not entered", cluster, alice, acceptor, dir, ""},
@@ -45,8 +53,13 @@ func TestOnlyOtherRunsOfTheSameClusterAreFound(t *testing.T) {
 		{"a third user's client, as root's roles serve everyone", cluster, "4000000003", client, dir, ""},
 	} {
 		t.Setenv("SUDO_UID", c.user)
-		r, err := Enter(c.cluster, c.self, c.dir)
-		if err != nil {
+		r, err := OfOtherUser(c.cluster)
+		if c.self != client {
+			var leave func()
+			r, leave, err = Enter(c.cluster, c.self, c.dir)
+			defer leave()
+		}
+		if err != nil && !errors.Is(err, syscall.EADDRINUSE) { // all roles here have one process ID
 			t.Fatal(err)
 		}
 		if (r != nil) != (c.found != "") {
@@ -55,5 +68,16 @@ func TestOnlyOtherRunsOfTheSameClusterAreFound(t *testing.T) {
 		if r != nil && (r.PID != os.Getpid() || r.User != alice || !strings.Contains(r.Name, c.found) || !strings.HasPrefix(r.Dir, "...") || !strings.HasSuffix(r.Dir, "/end")) {
 			t.Errorf("%s: found %s", c.what, r)
 		}
+	}
+}
+
+func TestARoleThatHasLeftMayStartFromAnotherFolder(t *testing.T) {
+	cluster := Cluster{ID: protocol.ClusterID(rand.Uint64())}
+	for range 2 {
+		other, leave, err := Enter(cluster, protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, t.TempDir())
+		if other != nil || err != nil {
+			t.Fatalf("found %v, %v", other, err)
+		}
+		leave()
 	}
 }

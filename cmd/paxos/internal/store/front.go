@@ -142,7 +142,7 @@ type trimmableRoles struct{ *roles.Observer }
 func (o trimmableRoles) state(ctx context.Context) (frontState, error) {
 	front, length, err := o.Front(ctx)
 	if err != nil {
-		return frontState{}, fmt.Errorf("no leading proposer with a majority of the acceptors can be reached: %w", err)
+		return frontState{}, o.Unreachable(err)
 	}
 	return frontState{First: front.First, Length: length, Retention: listclient.Retention(front.Policy)}, nil
 }

@@ -22,7 +22,8 @@ type Options struct {
 	Binary string
 	// Acceptors is the size of the membership; the default is 3.
 	Acceptors int
-	// Interface is the network interface; the default is lo.
+	// Interface is the network interface; the default is lo. On another one the roles run with
+	// --insecure, so it must belong to an isolated network.
 	Interface string
 	// Args are passed to every role.
 	Args []string
@@ -131,6 +132,9 @@ func (c *Cluster) Spec(role protocol.Role, id int, args ...string) process.Spec 
 	} else {
 		s.Store, s.Init = c.DataDir(role, id), []string{"--init"}
 		s.Args = append(s.Args, "--data-dir", s.Store)
+	}
+	if c.options.Interface != "lo" {
+		s.Args = append(s.Args, "--insecure")
 	}
 	if c.options.NoReserve && (role == protocol.RoleAcceptor || role == protocol.RoleLearner) {
 		s.Args = append(s.Args, "--reserve", "0")

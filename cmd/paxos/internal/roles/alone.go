@@ -1,0 +1,52 @@
+package roles
+
+import (
+	"fmt"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/cmd/paxos/internal/runs"
+	"paxos/protocol"
+)
+
+// runsCluster identifies the processes of this host that would form one cluster with this one.
+func (s settings) runsCluster() runs.Cluster {
+	c := s.config
+	if c.Cluster == "" {
+		return runs.Cluster{ID: s.cluster, Defaults: s.defaults}
+	}
+	// The id of a named cluster ignores its addresses. But two clusters with one name
+	// and different addresses, like simultaneous runs of a harness, do not hear each other.
+	key := c.Cluster
+	if c.Peers != nil {
+		key += " " + c.Peers[protocol.GroupProposers][0].String()
+	}
+	c.Cluster = ""
+	return runs.Cluster{ID: c.ClusterID(key)}
+}
+
+// enter registers a role on this host until leave is called. It returns an error if the same role and id
+// runs in the cluster from another folder, as with two copies of a config file: their values would mix.
+func (s settings) enter() (leave func(), err error) {
+	other, leave, err := runs.Enter(s.runsCluster(), s.self, s.folder)
+	return leave, s.refuse(other, err)
+}
+
+// checkClient returns an error if a client with the default settings would reach only other users' roles.
+func (s settings) checkClient() error { return s.refuse(runs.OfOtherUser(s.runsCluster())) }
+
+// refuse returns the error for the result of a search for another run. Not all systems allow the search.
+func (s settings) refuse(other *runs.Run, searchErr error) error {
+	if searchErr != nil {
+		s.log.Debug("check for other runs of this cluster failed", "error", searchErr)
+	}
+	const separate = "stop it, or create a separate cluster with its own name (--cluster NAME or " + cli.EnvCluster + " for all its processes) and new stores"
+	switch {
+	case other == nil:
+		return nil
+	case s.self.Role == protocol.RoleClient:
+		return cli.Fail(cli.ExitFailed, fmt.Errorf("another cluster with default settings runs on this host (%s); "+
+			"%s; to join the other cluster, name its config file (--config FILE)", other, separate))
+	}
+	return cli.Fail(cli.ExitFailed, fmt.Errorf("%s %d of this cluster already runs on this host from another folder (%s); "+
+		"%s; to join the running cluster, use another --id", s.self.Role, s.self.ID, other, separate))
+}
