@@ -45,3 +45,11 @@ func TestLoopbackAddressesNeverOpenAPortToOtherHosts(t *testing.T) {
 		})
 	}
 }
+
+func TestBehindANATTheSocketUsesAllAddresses(t *testing.T) {
+	enterNamespace(t, "link set lo up")
+	peers := [protocol.Groups][]netip.AddrPort{proposers: {netip.MustParseAddrPort("10.9.9.2:6001")}}
+	if bound := open(t, peers, protocol.RoleProposer, 1).udp.LocalAddr().String(); bound != "0.0.0.0:6001" {
+		t.Errorf("it is bound to %s", bound)
+	}
+}
