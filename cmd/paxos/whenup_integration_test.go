@@ -45,8 +45,8 @@ const waiting = "waiting for a missing address"
 func TestAnAddressThatIsNotUpYetIsWaitedFor(t *testing.T) {
 	untilWaiting := `for i in $(seq 3000); do [ -e "$log" ] || break; grep -q '` + waiting + `' "$log" && break; sleep 0.05; done; `
 	for _, c := range []struct{ args, up, begun string }{
-		{"server --cluster servers --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
-		{"server --cluster servers --node 192.0.2.7:5000 --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
+		{"server --cluster servers --insecure --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
+		{"server --cluster servers --node 192.0.2.7:5000 --insecure --init", "ip address add 192.0.2.7/32 dev lo", "serving: "},
 		{"server --cluster servers --node 192.0.2.7:5000 --listen 127.0.0.1:5000 --init --metrics 192.0.2.7:9100", "ip address add 192.0.2.7/32 dev lo", "serving: "},
 		{"acceptor --id 1 --config paxos.conf --interface later0 --insecure --init", "ip link add later0 type veth peer name later1; ip link set later1 up; ip link set later0 up", "started: "},
 		{"acceptor --id 1 --config paxos.conf --interface lo --init --metrics 192.0.2.7:9100", "ip address add 192.0.2.7/32 dev lo", "started: "},
