@@ -87,6 +87,33 @@ func TestAProtectingVariableMustNotBeEmpty(t *testing.T) {
 	}
 }
 
+func TestARefusalChangesNothingAndRepeatsTheCommand(t *testing.T) {
+	t.Parallel()
+	ofServers := []string{"--token-file token", "--admin-token-file token", "--insecure"}
+	for _, c := range []struct {
+		args    []string
+		command string
+		ways    []string
+	}{
+		{[]string{"server", "my servers", "--init-all"}, "paxos server 'my servers' --init-all", ofServers},
+		{[]string{"start-servers", "my servers", "--data-dir", "new"}, "paxos start-servers 'my servers' --data-dir new", ofServers},
+		{[]string{"acceptor", "1", "--init", "--interface", "absent0"}, "paxos acceptor 1 --init --interface absent0", []string{"--key-file paxos.key", "--insecure", "--interface lo"}},
+	} {
+		dir := t.TempDir()
+		writeFile(t, filepath.Join(dir, "my servers"), "n1\n")
+		p := program(t, dir, c.args...)
+		if code := p.wait(); code != cli.ExitUsage {
+			t.Errorf("%s: exit code %d", c.command, code)
+		}
+		for _, way := range c.ways {
+			contains(t, p.stderr(), "\n  "+c.command+" "+way+"\n")
+		}
+		if files, err := os.ReadDir(dir); err != nil || len(files) != 2 { // the cluster file and stderr
+			t.Errorf("%s has left %v, %v", c.command, files, err)
+		}
+	}
+}
+
 func TestStartServersTakesATokenFromItsVariable(t *testing.T) {
 	dir := t.TempDir()
 	address := freeAddress(t)

@@ -4,9 +4,10 @@ import (
 	"errors"
 	"os"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"paxos/internal/sys/terminal"
 )
 
 // ProtectingFileVar adds a flag that names a file without which a protection is off. The flag
@@ -44,9 +45,5 @@ func ProtectionsFromEnvironment(cmd *cobra.Command) error {
 	return FlagsFromEnvironment(cmd, func(f *pflag.Flag) bool { return namesProtection(f) || f.Name == "insecure" })
 }
 
-// WarnIfEmpty logs a warning if the variable of a protecting flag exists, but is empty.
-func WarnIfEmpty(log hclog.Logger, variable string) {
-	if value, exists := os.LookupEnv(variable); exists && value == "" {
-		log.Warn("ignored an empty environment variable, so its protection may be off; name a file in it, or remove it", "variable", variable)
-	}
-}
+// CommandLine returns the command of this process, for a remedy that adds a flag to it.
+func CommandLine() string { return terminal.ShellWords(append([]string{"paxos"}, os.Args[1:]...)...) }

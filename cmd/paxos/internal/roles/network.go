@@ -22,24 +22,31 @@ func (s settings) protection() exposure.Protection {
 
 // confine keeps a process without a key on loopback. It returns an error if the settings name another place.
 func (s *settings) confine() error {
-	const remedy = "make a key once with '(umask 077; paxos keygen > paxos.key)', copy it to every host, and add --key-file paxos.key; " +
-		"or add --insecure to let every host in; or stay on this host with "
 	p := s.protection()
 	if p.LoopbackOnly() {
 		s.config.Interface = cmp.Or(s.config.Interface, "lo")
 	}
+	command := cli.CommandLine()
 	if s.config.Peers != nil {
 		for _, peer := range slices.Concat(s.config.Peers[:]...) {
 			if err := p.CheckAddress(peer.String()); err != nil {
-				return fmt.Errorf("%s: %w; %saddresses like 127.0.0.1:%d", s.flags.Config, err, remedy, peer.Port())
+				return fmt.Errorf(exposureRemedies, err, command, " with addresses like 127.0.0.1:7000 in "+s.flags.Config)
 			}
 		}
 	}
 	if err := p.CheckInterface(s.config.Interface); err != nil {
-		return fmt.Errorf("%w; %s--interface lo", err, remedy)
+		return fmt.Errorf(exposureRemedies, err, command, ":\n  "+command+" --interface lo")
 	}
 	return nil
 }
+
+const exposureRemedies = `%w.
+Make a key once, and copy it to every host. All processes of a cluster must begin to use it together:
+  [ -e paxos.key ] || (umask 077; paxos keygen > paxos.key)
+  %[2]s --key-file paxos.key
+Or let any host do anything:
+  %[2]s --insecure
+Or stay on this host%[3]s`
 
 // link is a process's access to the network.
 type link struct {
@@ -113,7 +120,7 @@ func readSecret(path string, log hclog.Logger) (sealed.Secret, error) {
 	}
 	exposed, err := sealed.Exposed(path)
 	if exposed {
-		log.Warn("key file is readable by other users; run chmod 600 on it, and generate a new key if it may have been read", "key_file", path)
+		log.Warn("key file is readable by other users; run chmod o=,g-w on it, and generate a new key if it may have been read", "key_file", path)
 	}
 	return secret, err
 }

@@ -2,13 +2,10 @@ package servers
 
 import (
 	"errors"
-	"io"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/exposure"
 )
 
@@ -44,35 +41,6 @@ func TestAServerBeyondLoopbackNeedsAToken(t *testing.T) {
 		ok(t, cmd.ParseFlags(strings.Fields("--cluster servers "+c.flags)))
 		if _, err := f.resolve(cmd); errors.Is(err, exposure.ErrExposed) != c.refused || !c.refused && err != nil {
 			t.Errorf("%s with %q: %v", c.lines, c.flags, err)
-		}
-	}
-}
-
-func TestARefusalChangesNothingAndRepeatsTheCommand(t *testing.T) {
-	t.Chdir(t.TempDir())
-	writeFile(t, "my servers", "n1\n")
-	for want, args := range map[string][]string{
-		"server --cluster 'my servers' --init-all":  {"--init-all", "--auto-rebuild=false", "my servers"},
-		"start-servers 'my servers' --data-dir new": {"my servers", "--data-dir", "new"},
-	} {
-		cmd := NewServer(nil)
-		if strings.HasPrefix(want, "start-servers") {
-			cmd = NewStartServers()
-		}
-		cmd.SetArgs(args)
-		cmd.SetOut(io.Discard)
-		cmd.SetErr(io.Discard)
-		failure, failed := errors.AsType[*cli.Failure](cmd.ExecuteContext(t.Context()))
-		if !failed || failure.Code != cli.ExitUsage {
-			t.Fatalf("%s: %v", want, failure)
-		}
-		for _, remedy := range []string{" --token-file token\n", " --admin-token-file token\n", " --insecure\n"} {
-			if !strings.Contains(failure.Error(), want+remedy) {
-				t.Errorf("no %q in: %v", want+remedy, failure)
-			}
-		}
-		if files, err := os.ReadDir("."); err != nil || len(files) != 1 {
-			t.Errorf("%s has left %v, %v", want, files, err)
 		}
 	}
 }

@@ -255,7 +255,7 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 		}
 		lines = config.Servers{s.self}
 	}
-	return s, s.security.checkExposure(lines, f.listen, commandLine(cmd))
+	return s, s.security.checkExposure(lines, f.listen)
 }
 
 // namedLine returns the line that --node names. The address of an added server need not be in the cluster file.

@@ -91,7 +91,7 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	if err := s.checkExposure(all, "", commandLine(cmd, args...)); err != nil {
+	if err := s.checkExposure(all, ""); err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	dir := f.dataDir
