@@ -13,7 +13,7 @@ type Number int
 const (
 	V1     Number = 1 // releases 0.1 and 0.2
 	V2     Number = 2 // release 0.3
-	V3     Number = 3 // releases 0.4 to 0.7
+	V3     Number = 3 // releases 0.4 to 0.8
 	Latest        = V3
 )
 
