@@ -13,8 +13,9 @@ import (
 	"paxos/internal/sys/system"
 )
 
-// OS is the file system of the machine. The zero value is ready to use. A file or folder
-// that root creates gets the owner of the folder that contains it.
+// OS is the file system of the machine. The zero value is ready to use. New files get the mode 0640
+// and new folders 0750, before the umask. A file or folder that root creates gets the owner of the
+// folder that contains it.
 type OS struct{}
 
 var _ FS = OS{}
@@ -55,9 +56,12 @@ func (OS) List(dir string) ([]string, error) {
 }
 
 // MkdirAll implements [FS]. The entry of each folder is durable before anything is created in it.
-func (o OS) MkdirAll(dir string) error { return mkdirAll(dir, o.SyncDir) }
+// Missing parents get the mode 0755, because they may come to hold the folders of other users too.
+func (o OS) MkdirAll(dir string) error {
+	return mkdirAll(filepath.Clean(dir), system.FolderMode, o.SyncDir) // filepath.Dir takes "a" for the parent of "a/"
+}
 
-func mkdirAll(dir string, syncDir func(string) error) error {
+func mkdirAll(dir string, mode fs.FileMode, syncDir func(string) error) error {
 	above := filepath.Dir(dir)
 	info, err := os.Stat(dir)
 	switch {
@@ -75,10 +79,10 @@ func mkdirAll(dir string, syncDir func(string) error) error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return err
 	}
-	if err := mkdirAll(above, syncDir); err != nil {
+	if err := mkdirAll(above, system.ParentMode, syncDir); err != nil {
 		return err
 	}
-	switch err := os.Mkdir(dir, 0o755); {
+	switch err := os.Mkdir(dir, mode); {
 	case err == nil:
 		inheritOwner(dir)
 	case !errors.Is(err, fs.ErrExist):
@@ -108,11 +112,11 @@ func (OS) SyncDir(dir string) error {
 // Lock implements [FS] with flock(2). The kernel releases the lock when the
 // process ends for any reason.
 func (OS) Lock(path string) (io.Closer, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, system.FileMode)
 	if err == nil {
 		system.InheritOwner(f)
 	} else {
-		f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
+		f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, system.FileMode)
 	}
 	if err != nil {
 		return nil, err

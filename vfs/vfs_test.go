@@ -162,7 +162,7 @@ func TestFoldersAreMadeToAnyDepthOnce(t *testing.T) {
 func TestAFolderThatAKilledProcessMadeIsMadeDurable(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "x")
 	killed := errors.New("killed")
-	err := mkdirAll(dir, func(string) error {
+	err := mkdirAll(dir, 0o750, func(string) error {
 		if _, err := os.Stat(dir); err != nil {
 			return nil // the parent directory is older
 		}
@@ -172,15 +172,15 @@ func TestAFolderThatAKilledProcessMadeIsMadeDurable(t *testing.T) {
 		t.Fatal(err)
 	}
 	var synced []string
-	must(t, mkdirAll(filepath.Join(dir, "y"), func(d string) error { synced = append(synced, d); return nil }))
+	must(t, mkdirAll(filepath.Join(dir, "y"), 0o750, func(d string) error { synced = append(synced, d); return nil }))
 	if want := []string{filepath.Dir(dir), dir}; !slices.Equal(synced, want) {
 		t.Errorf("synced %q, want %q", synced, want)
 	}
 	for _, harmless := range []error{fs.ErrPermission, unix.EINVAL, unix.ENOTSUP} {
-		must(t, mkdirAll(dir, func(string) error { return harmless }))
+		must(t, mkdirAll(dir, 0o750, func(string) error { return harmless }))
 	}
 	for _, lost := range []error{unix.EIO, unix.ENOSPC, unix.EDQUOT} {
-		if err := mkdirAll(dir, func(string) error { return lost }); !errors.Is(err, lost) {
+		if err := mkdirAll(dir, 0o750, func(string) error { return lost }); !errors.Is(err, lost) {
 			t.Errorf("a sync that failed with %q: %v", lost, err)
 		}
 	}

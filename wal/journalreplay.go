@@ -62,7 +62,11 @@ func (s journalStart) options(fsys vfs.FS, dir string) Options {
 
 // lockAndReplay returns the lock of a journal's folder, which is then empty unless the journal is kept.
 func lockAndReplay(fsys vfs.FS, dir string) (lock io.Closer, kept *keptJournal, err error) {
-	if err = fsys.MkdirAll(filepath.Join(dir, journalLogName)); err == nil {
+	// As a mere parent of the log, the folder would be open to other users.
+	if err = fsys.MkdirAll(dir); err == nil {
+		err = fsys.MkdirAll(filepath.Join(dir, journalLogName))
+	}
+	if err == nil {
 		lock, err = fsys.Lock(filepath.Join(dir, lockName))
 	}
 	if err != nil {

@@ -106,7 +106,7 @@ func createBolt(path string) error {
 
 // open opens the file with the given flags. bbolt's own flags would always create it.
 func (d *boltDB) open(flags int) (err error) {
-	d.db, err = bbolt.Open(d.path, 0o644, &bbolt.Options{
+	d.db, err = bbolt.Open(d.path, system.FileMode, &bbolt.Options{
 		Timeout:         time.Nanosecond, // one attempt at the lock
 		PageSize:        boltPageBytes,
 		FreelistType:    bbolt.FreelistMapType,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paxos/internal/folder/diskread"
+	"paxos/vfs"
 )
 
 // The names in a data folder. docs/internals/storage.md describes the contents.
@@ -115,4 +116,16 @@ func IsReserved(dir string) bool {
 func mayHave(dir, name string) bool {
 	found, err := diskread.Exists(filepath.Join(dir, name))
 	return found || err != nil
+}
+
+// MakeSubfolder durably creates the folder at a relative path in a data folder, and the data folder if it is missing.
+// It creates each level by itself, because MkdirAll leaves the parents that it creates open to other users.
+func MakeSubfolder(dir, name string) error {
+	for level := range strings.SplitSeq("./"+filepath.ToSlash(name), "/") {
+		dir = filepath.Join(dir, level)
+		if err := (vfs.OS{}).MkdirAll(dir); err != nil {
+			return err
+		}
+	}
+	return nil
 }

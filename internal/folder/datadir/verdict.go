@@ -141,7 +141,7 @@ func (s State) Set(dir string, store protocol.StoreID) error {
 	if s == Displaced {
 		return vfs.Replace(vfs.OS{}, s.path(dir, store), []byte(store.String()))
 	}
-	return vfs.OS{}.MkdirAll(s.path(dir, store))
+	return MakeSubfolder(dir, s.path("", store))
 }
 
 // Unmark removes the marks that request a rebuild. One that remains only causes another attempt.

@@ -22,11 +22,11 @@ func recordName(at time.Time) string {
 
 // Record durably counts a rebuild in a data folder.
 func Record(dir string, now time.Time) error {
-	return vfs.OS{}.MkdirAll(filepath.Join(dir, recordName(now)))
+	return datadir.MakeSubfolder(dir, recordName(now))
 }
 
 // Expect records that a data folder is that of a member which has had a store. Records and marks imply it.
-func Expect(dir string) error { return vfs.OS{}.MkdirAll(filepath.Join(dir, datadir.Rebuilds)) }
+func Expect(dir string) error { return datadir.MakeSubfolder(dir, datadir.Rebuilds) }
 
 // Times returns the times of the rebuilds in a data folder, in ascending order.
 func Times(dir string) (times []time.Time) {

@@ -101,6 +101,9 @@ func (f *Folder) Replace(r Replacement) (aside string, err error) {
 		}
 		return r.Aside, f.move(datadir.Moving, r.Aside) // the commit point
 	}
+	if err := datadir.MakeSubfolder(f.dir, datadir.Repair); err != nil {
+		return "", err
+	}
 	if err := r.Build(f.path(datadir.Staged)); err != nil {
 		return "", errors.Join(err, f.remove(datadir.Repair)) // it may have filled the volume
 	}
@@ -180,7 +183,7 @@ func (f *Folder) vacate(to string, parts []string) error {
 	if err := f.remove(datadir.Reserved); err != nil { // the next store must not take this id
 		return err
 	}
-	if err := f.change("make", to, vfs.OS{}.MkdirAll); err != nil {
+	if err := f.change("make", to, func(string) error { return datadir.MakeSubfolder(f.dir, to) }); err != nil {
 		return err
 	}
 	return f.moveParts("", to, parts)

@@ -47,7 +47,7 @@ func (OS) StatVolume(dir string) (system.Volume, error) { return system.StatVolu
 
 // OpenFile implements Platform. A file that root creates gets the owner of its folder.
 func (OS) OpenFile(path string, flags int) (File, error) {
-	f, err := os.OpenFile(path, flags, 0o644)
+	f, err := os.OpenFile(path, flags, system.FileMode)
 	if err != nil {
 		return nil, err
 	}

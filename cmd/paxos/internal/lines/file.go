@@ -180,7 +180,7 @@ func (f *File) open(flags int) (err error) {
 	if info, err := os.Stat(f.path); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is %w; redirect stdout instead", f.path, ErrNotRegular)
 	}
-	f.file, err = openFile(f.path, os.O_RDWR|flags, 0o666)
+	f.file, err = openFile(f.path, os.O_RDWR|flags, system.FileMode)
 	return err
 }
 

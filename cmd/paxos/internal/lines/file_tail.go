@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/sys/system"
 )
 
 // tail describes the values that a File has after its saved position. With it, a killed run's values
@@ -57,8 +58,8 @@ func openTail(path string) (*os.File, error) {
 	if file, err := os.OpenFile(path, os.O_WRONLY, 0); err == nil {
 		return file, nil
 	}
-	_ = os.Remove(path) // Create reports what is in the way
-	return os.Create(path)
+	_ = os.Remove(path) // the next call reports what is in the way
+	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, system.FileMode)
 }
 
 // bootID returns a text that changes when the host restarts. Where the system has none, it changes with each process.
