@@ -5,6 +5,7 @@
             [jepsen.cli :as cli]
             [jepsen.generator :as gen]
             [jepsen.nemesis.combined :as combined]
+            [jepsen.paxos.api :as api]
             [jepsen.paxos.checker :as checker]
             [jepsen.paxos.db :as db]
             [jepsen.paxos.workload :as workload]
@@ -28,7 +29,7 @@
 (defn paxos-test
   "Returns the test for the options of the command line."
   [opts]
-  (let [db      (db/->Servers)
+  (let [db      (db/->Servers (api/new-token))
         package (nemesis-package db opts)]
     (merge tests/noop-test
            opts

@@ -4,6 +4,8 @@
   (:import (java.net URI)
            (java.net.http HttpClient HttpClient$Builder HttpClient$Version HttpRequest
                           HttpRequest$BodyPublishers HttpResponse HttpResponse$BodyHandlers)
+           (java.security SecureRandom)
+           (java.util HexFormat)
            (java.util.concurrent ExecutionException TimeUnit TimeoutException)))
 
 (def client-timeout-ms
@@ -22,6 +24,13 @@
   "Returns the HOST:PORT of a node's server."
   [test node]
   (str node ":" (:port test)))
+
+(defn new-token
+  "Returns a random admin token. It keeps other hosts from joining the servers; appends and reads need none."
+  []
+  (let [secret (byte-array 32)]
+    (.nextBytes (SecureRandom.) secret)
+    (.formatHex (HexFormat/of) secret)))
 
 (defn- parse
   "Parses a JSON text. Returns nil for anything else, such as half an answer."

@@ -61,7 +61,8 @@
                                             {})))))
        (finally (net/heal! (:net test) test))))
 
-(defrecord Servers []
+;; Jepsen does not save its :db with the results, so the token stays out of them.
+(defrecord Servers [admin-token]
   db/DB
   (setup! [this test node]
     (verify-node! test node)
@@ -73,7 +74,10 @@
                  (throw (ex-info (str (:binary test) " does not run on " node ": build it with CGO_ENABLED=0,"
                                       " GOOS=linux and that node's GOARCH")
                                  {} e))))
-          (cu/write-file! (str/join "\n" (map (partial api/address test) (:nodes test))) (path test "servers")))
+          (cu/write-file! (str/join "\n" (map (partial api/address test) (:nodes test))) (path test "servers"))
+          ;; The file has its mode before it has the token.
+          (c/exec :install :-m "600" "/dev/null" (path test "admin-token"))
+          (cu/write-file! admin-token (path test "admin-token")))
     (db/start! this test node)
     ;; Jepsen downloads the log without sudo, and takes a missing log for one without crashes.
     (c/su (c/exec :chmod "a+rX" (path test) (path test log-name)))
@@ -105,7 +109,7 @@
                              :logfile (path test log-name)
                              ;; Selects a bug in a program that sim/planted has built.
                              :env     (select-keys (System/getenv) ["PAXOS_PLANTED"])}
-                            (path test "paxos") :server :--init-all
+                            (path test "paxos") :server :--init-all :--admin-token-file "admin-token"
                             :--cluster "servers" :--node (api/address test node) :--data-dir "data")))
 
   (kill! [_ test _]

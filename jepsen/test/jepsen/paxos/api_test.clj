@@ -15,8 +15,9 @@
     (run! #(.close %) sockets)
     (mapv #(str "127.0.0.1:" (.getLocalPort %)) sockets)))
 
-(defn start-server [cluster-file address]
-  (-> (ProcessBuilder. [program "server" "--cluster" cluster-file "--node" address "--init-all" "--log-level" "error"])
+(defn start-server [cluster-file token-file address]
+  (-> (ProcessBuilder. [program "server" "--cluster" cluster-file "--node" address "--init-all"
+                        "--admin-token-file" token-file "--log-level" "error"])
       .inheritIO
       .start))
 
@@ -81,7 +82,8 @@
   (let [dir       (str/trim (:out (sh "mktemp" "-d")))
         addresses (free-addresses 2)
         file      (doto (str dir "/servers") (spit (str/join "\n" addresses)))
-        servers   (zipmap addresses (map (partial start-server file) addresses))]
+        token     (doto (str dir "/admin-token") (spit (api/new-token)))
+        servers   (zipmap addresses (map (partial start-server file token) addresses))]
     (try (check-outcomes servers)
          (finally (run! kill! (vals servers))
                   (run! io/delete-file (reverse (file-seq (io/file dir))))))))
