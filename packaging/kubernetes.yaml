@@ -1,4 +1,7 @@
-# Three list servers in Kubernetes; see docs/servers/containers.md. Set the image before you apply this file.
+# Three list servers in Kubernetes; see docs/servers/containers.md. Before you apply this file, set the image, and
+# create the token that the servers and their clients share:
+#   (umask 077; paxos keygen > token)
+#   kubectl create secret generic paxos-token --from-file token
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -106,6 +109,7 @@ spec:
             - --data-dir=/data/store
             - --init-all=$(INIT)
             - --auto-rebuild
+            - --token-file=/etc/paxos-token/token
           envFrom:
             - configMapRef: {name: paxos-defaults}
             - configMapRef: {name: paxos-founded, optional: true}
@@ -115,6 +119,9 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - name: PAXOS_DRAIN # until no node sends new connections to a pod that stops
               value: 10s
+            - name: PAXOS_INSECURE # lets in servers that send no token, during an upgrade from 0.7 or earlier
+              valueFrom:
+                configMapKeyRef: {name: paxos-insecure, key: PAXOS_INSECURE, optional: true}
           ports:
             - {name: http, containerPort: 5000}
           # /healthz does not depend on other servers, so the loss of a majority restarts no pod.
@@ -140,9 +147,12 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: cluster, mountPath: /etc/paxos, readOnly: true}
+            - {name: token, mountPath: /etc/paxos-token, readOnly: true}
       volumes:
         - name: cluster
           configMap: {name: paxos}
+        - name: token
+          secret: {secretName: paxos-token, defaultMode: 0440} # the server reads it through fsGroup
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -158,17 +158,29 @@ func TestTheManualsContainerServesAndPassesItsHealthCheck(t *testing.T) {
 	ok(t, err)
 	t.Cleanup(network.Close)
 	commands := manualCommands(t, "servers/containers.md", "Container image")
-	groups := regexp.MustCompile(`podman run --network host --volume paxos:(\S+) --volume "\$PWD/servers:(\S+):ro" \\\s+paxos (.*)`).FindStringSubmatch(commands)
+	groups := regexp.MustCompile(`podman secret create paxos-token token\n` +
+		`podman run --network host --volume paxos:(\S+) --volume "\$PWD/servers:(\S+):ro" \\\s+` +
+		`--secret paxos-token,uid=` + fmt.Sprint(image.uid) + `,mode=0400 \\\s+paxos (.*)`).FindStringSubmatch(commands)
 	if groups == nil {
 		t.Fatalf("the test does not know these steps: %s", commands)
 	}
 	volume, clusterFile, args := groups[1], groups[2], strings.Fields(groups[3])
 	dir := t.TempDir()
 	writeFile(t, filepath.Join(dir, "servers"), "127.0.0.1\n")
-	mounts := []containerMount{bindMount(t.TempDir(), volume, false), bindMount(filepath.Join(dir, "servers"), clusterFile, true)}
-	for length := range 2 { // the second container continues the list
+	ok(t, os.WriteFile(filepath.Join(dir, "token"), []byte(given(t, "", "keygen")), 0o400))
+	const secret = "/run/secrets/paxos-token" // where podman mounts it
+	mounts := []containerMount{
+		bindMount(t.TempDir(), volume, false),
+		bindMount(filepath.Join(dir, "servers"), clusterFile, true),
+		bindMount(filepath.Join(dir, "token"), secret, true),
+	}
+	image.env = append(image.env, "PAXOS_LISTEN=:5000") // all addresses, as with a host name in the cluster file
+	for length := range 2 {                             // the second container continues the list
 		c := image.start(t, network.Within(1), mounts, args)
-		ok(t, c.exec(dir, fmt.Sprintf("/paxos append %s 7 --if-length %d --timeout 180", clusterFile, length)))
+		ok(t, c.exec(dir, fmt.Sprintf("/paxos append %s 7 --if-length %d --timeout 180 --token-file %s", clusterFile, length, secret)))
+		if err := c.exec(dir, "/paxos append "+clusterFile+" 8"); err == nil || !strings.Contains(err.Error(), "token") {
+			t.Errorf("an append without the token: %v", err)
+		}
 		ok(t, c.exec(dir, strings.Join(image.health, " ")))
 		ok(t, c.exec(dir, "/paxos inspect verify "+volume))
 		c.stopCleanly()

@@ -35,13 +35,37 @@ type kubeObject struct {
 		MaxUnavailable  int                   `yaml:"maxUnavailable"`
 		Replicas        int
 		Template        struct {
-			Spec struct{ Containers []kubeContainer }
+			Spec kubePod
+		}
+	}
+}
+
+type kubePod struct {
+	Containers []kubeContainer
+	Security   struct {
+		Group int `yaml:"fsGroup"`
+	} `yaml:"securityContext"`
+	Volumes []struct {
+		Name   string
+		Secret struct {
+			Name     string      `yaml:"secretName"`
+			Mode     os.FileMode `yaml:"defaultMode"`
+			Optional bool
 		}
 	}
 }
 
 type kubeContainer struct {
-	Args    []string
+	Args []string
+	Env  []struct {
+		Name string
+		From struct {
+			Ref struct {
+				Name, Key string
+				Optional  bool
+			} `yaml:"configMapKeyRef"`
+		} `yaml:"valueFrom"`
+	}
 	EnvFrom []struct {
 		Ref struct{ Name string } `yaml:"configMapRef"`
 	} `yaml:"envFrom"`
@@ -68,6 +92,7 @@ type kubeCluster struct {
 	set       kubeObject
 	container kubeContainer
 	pods      map[int]*programProcess
+	token     string // request sends it; empty until the Secret exists
 
 	image      *containerImage // nil: the pods are plain processes, which the race detector can watch
 	containers map[int]*runningContainer
@@ -107,16 +132,48 @@ func newKubeCluster(t *testing.T) *kubeCluster {
 	return k
 }
 
+// createSecret creates a Secret with a new token, with the owner and the mode that the kubelet gives its volume.
+func (k *kubeCluster) createSecret(name string) {
+	k.token = strings.TrimSpace(given(k.t, "", "keygen"))
+	pod := k.set.Spec.Template.Spec
+	for _, v := range pod.Volumes {
+		if v.Secret.Name == name && !v.Secret.Optional {
+			file := filepath.Join(k.dir, v.Name, "token")
+			writeFile(k.t, file, k.token+"\n")
+			ok(k.t, errors.Join(os.Chown(file, 0, pod.Security.Group), os.Chmod(file, v.Secret.Mode)))
+			return
+		}
+	}
+	k.t.Fatalf("the manifest does not require the Secret %s", name)
+}
+
+// env returns the variables that a pod takes from single keys of the ConfigMaps that exist.
+func (k *kubeCluster) env() (env []string) {
+	for _, e := range k.container.Env {
+		ref := e.From.Ref
+		if value, found := k.objects["ConfigMap/"+ref.Name].Data[ref.Key]; found {
+			env = append(env, e.Name+"="+value)
+		} else if ref.Name != "" && !ref.Optional {
+			k.t.Fatalf("no pod starts without the ConfigMap %s", ref.Name)
+		}
+	}
+	return env
+}
+
 func (k *kubeCluster) volume(pod int) string { return filepath.Join(k.dir, fmt.Sprint("data-", pod)) }
 
 // start starts a pod with the command line of the manifest, and the ConfigMaps that exist.
 func (k *kubeCluster) start(pod int) *programProcess {
 	ok(k.t, os.MkdirAll(filepath.Join(k.volume(pod), "lost+found"), 0o700))
 	within := k.network.Within(pod + 1)
-	volumes := map[string]string{"data": k.volume(pod), "cluster": filepath.Join(k.dir, "etc")}
+	volumes := map[string]string{"data": k.volume(pod), "cluster": filepath.Join(k.dir, "etc"), "token": filepath.Join(k.dir, "token")}
 	if k.image == nil {
-		within = append(within, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
-		k.pods[pod] = programWithin(k.t, within, k.dir, os.DevNull, k.args(pod, "/data", volumes["data"], "/etc/paxos", volumes["cluster"])...)
+		within = append(within, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh", "env")
+		var paths []string
+		for _, m := range k.container.Mounts {
+			paths = append(paths, m.Path+"/", volumes[m.Name]+"/")
+		}
+		k.pods[pod] = programWithin(k.t, append(within, k.env()...), k.dir, os.DevNull, k.args(pod, paths...)...)
 		return k.pods[pod]
 	}
 	mounts := []containerMount{bindMount(filepath.Join(k.dir, "hosts"), "/etc/hosts", true)}
@@ -148,6 +205,9 @@ func (k *kubeCluster) request(pod int, method, path, body string) (int, string) 
 	r, err := http.NewRequestWithContext(k.t.Context(), method, "http://"+k.network.Host(pod+1)+":5000"+path, strings.NewReader(body))
 	ok(k.t, err)
 	r.Close = true
+	if k.token != "" {
+		r.Header.Set("Authorization", "Bearer "+k.token)
+	}
 	answer, err := k.network.Client(nil).Do(r)
 	if err != nil {
 		return 0, err.Error()
@@ -158,8 +218,15 @@ func (k *kubeCluster) request(pod int, method, path, body string) (int, string) 
 }
 
 func (k *kubeCluster) passes(pod int, probe kubeProbe) bool {
-	status, _ := k.request(pod, http.MethodGet, probe.Get.Path, "")
-	return status == http.StatusOK
+	return k.statusWithoutToken(pod, probe.Get.Path) == http.StatusOK
+}
+
+// statusWithoutToken returns the status of a GET as the kubelet or any other pod can send it.
+func (k *kubeCluster) statusWithoutToken(pod int, path string) int {
+	anonymous := *k
+	anonymous.token = ""
+	status, _ := anonymous.request(pod, http.MethodGet, path, "")
+	return status
 }
 
 // await waits until a pod passes a probe. If it never does, the test shows what every pod answers and has logged.
@@ -182,6 +249,7 @@ func (k *kubeCluster) await(pod int, probe kubeProbe) {
 func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 	t.Parallel()
 	k := newKubeCluster(t)
+	k.createSecret("paxos-token")
 	k.start(0)
 	k.await(0, k.container.Startup)
 	if !k.passes(0, k.container.Liveness) || k.passes(0, k.container.Readiness) {
@@ -197,10 +265,18 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 		return status == http.StatusOK
 	})
 
-	for pod := range 3 { // a rolling update
-		k.pods[pod].stopCleanly()
-		k.start(pod)
-		k.await(pod, k.container.Readiness)
+	// The two rolling updates of an upgrade. The ConfigMap opens /peer, but never the list.
+	for _, insecure := range []map[string]string{{"PAXOS_INSECURE": "true"}, nil} {
+		k.objects["ConfigMap/paxos-insecure"] = kubeObject{Data: insecure}
+		for pod := range 3 {
+			k.pods[pod].stopCleanly()
+			k.start(pod)
+			k.await(pod, k.container.Readiness)
+		}
+		list, peer := k.statusWithoutToken(0, "/v1/list"), k.statusWithoutToken(0, "/peer")
+		if list != http.StatusUnauthorized || (peer == http.StatusUnauthorized) != (insecure == nil) {
+			t.Errorf("with %v and no token: status %d for the list, %d for /peer", insecure, list, peer)
+		}
 	}
 	if _, answer := k.request(0, http.MethodGet, "/v1/list/0", ""); !strings.Contains(answer, `"value": 7`) {
 		t.Errorf("after the restarts: %s", answer)
@@ -239,6 +315,8 @@ func (k *kubeCluster) follow(page, section string) {
 		}
 		digit := func() int { return int(groups[1][0] - '0') }
 		switch {
+		case is(`^kubectl create secret generic (\S+) --from-file token$`):
+			k.createSecret(groups[1])
 		case is(`^kubectl apply -f packaging/kubernetes.yaml$`):
 			k.scale(k.set.Spec.Replicas)
 		case is(`^kubectl scale statefulset/paxos --replicas=(\d)$`), is(`^sed 's/replicas: 3/replicas: (\d)/' packaging/kubernetes.yaml \| kubectl apply -f -$`):
@@ -275,7 +353,7 @@ func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
 	k.image = buildImage(t)
 	k.containers = map[int]*runningContainer{}
 	k.follow("servers/containers.md", "Kubernetes")
-	ok(t, k.containers[0].exec(k.dir, "/paxos append /etc/paxos/servers 7"))
+	ok(t, k.containers[0].exec(k.dir, "/paxos append /etc/paxos/servers 7 --token-file /etc/paxos-token/token"))
 	k.follow("servers/containers.md", "Back up in Kubernetes")
 	k.scale(0)
 	for pod := range 3 {
@@ -297,6 +375,7 @@ func TestTheManualsStepsToRestoreAndScaleUnderTheManifest(t *testing.T) {
 
 func TestTwoPodsAreAMajorityAlthoughOneHasAStaleNameForTheOther(t *testing.T) {
 	k := newKubeCluster(t)
+	k.createSecret("paxos-token")
 	for pod := range k.set.Spec.Replicas {
 		k.start(pod)
 	}
