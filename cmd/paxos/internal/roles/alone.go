@@ -8,20 +8,18 @@ import (
 	"paxos/protocol"
 )
 
-// runsCluster identifies the processes of this host that would form one cluster with this one.
+// runsCluster identifies the processes of this host that would form one cluster with this one. The cluster's
+// id does not suffice: processes with another key or interface do not hear each other, and neither do two
+// clusters with one name and different addresses, like simultaneous runs of a harness.
 func (s settings) runsCluster() runs.Cluster {
 	c := s.config
-	if c.Cluster == "" {
-		return runs.Cluster{ID: s.cluster, Defaults: s.defaults}
-	}
-	// The id of a named cluster ignores its addresses. But two clusters with one name
-	// and different addresses, like simultaneous runs of a harness, do not hear each other.
-	key := c.Cluster
+	c.Cluster = "" // so that the groups count
+	place := c.Interface
 	if c.Peers != nil {
-		key += " " + c.Peers[protocol.GroupProposers][0].String()
+		place = c.Peers[protocol.GroupProposers][0].String()
 	}
-	c.Cluster = ""
-	return runs.Cluster{ID: c.ClusterID(key)}
+	// The id is a short hash, so other users do not learn the key from it.
+	return runs.Cluster{ID: c.ClusterID(fmt.Sprintf("%s %q %x", s.cluster, place, []byte(s.secret))), Defaults: s.defaults}
 }
 
 // enter registers a role on this host until leave is called. It returns an error if the same role and id

@@ -46,7 +46,8 @@ Make a key once, and copy it to every host. All processes of a cluster must begi
   %[2]s --key-file paxos.key
 Or let any host do anything:
   %[2]s --insecure
-Or stay on this host%[3]s`
+Or stay on this host%[3]s
+For a packaged service, follow docs/start/install.md, Multicast roles`
 
 // link is a process's access to the network.
 type link struct {

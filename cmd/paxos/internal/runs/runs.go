@@ -53,23 +53,23 @@ func Enter(c Cluster, self protocol.Peer, dir string) (other *Run, leave func(),
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, leave, fmt.Errorf("look for other runs: %w", err)
 	}
-	all, err := registered(Cluster{ID: c.ID, Defaults: true}, Cluster{ID: c.ID})
-	if err != nil {
-		return nil, leave, err
-	}
 	me := Run{
 		Name: fmt.Sprintf("%s-%d", self.Role, self.ID), PID: os.Getpid(), Dir: dir,
 		uid: owner(), folder: fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(dir))),
 	}
-	// A second start from the same folder is left to the lock of the store, whose message is more precise.
-	if i := slices.IndexFunc(all, func(r Run) bool { return r.Name == me.Name && r.folder != me.folder }); i >= 0 {
-		return &all[i], leave, nil
-	}
+	// Binding comes first, so that of two processes that start together at least one sees the other.
 	socket, err := net.ListenPacket("unixgram", me.socket(c.prefix()))
 	if err != nil {
 		return nil, leave, fmt.Errorf("make this process known to other runs: %w", err)
 	}
-	return nil, func() { _ = socket.Close() }, nil // it has no data to lose
+	leave = func() { _ = socket.Close() } // it has no data to lose
+	all, err := registered(Cluster{ID: c.ID, Defaults: true}, Cluster{ID: c.ID})
+	// A second start from the same folder is left to the lock of the store, whose message is more precise.
+	if i := slices.IndexFunc(all, func(r Run) bool { return r.Name == me.Name && r.folder != me.folder }); i >= 0 {
+		leave()
+		return &all[i], leave, nil
+	}
+	return nil, leave, err
 }
 
 // OfOtherUser returns a role that a client would reach by accident, or nil: both have the default

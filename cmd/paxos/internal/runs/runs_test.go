@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -79,5 +81,25 @@ func TestARoleThatHasLeftMayStartFromAnotherFolder(t *testing.T) {
 			t.Fatalf("found %v, %v", other, err)
 		}
 		leave()
+	}
+}
+
+func TestOfCopiesThatStartTogetherAtMostOneEnters(t *testing.T) {
+	cluster := Cluster{ID: protocol.ClusterID(rand.Uint64())}
+	var entered atomic.Int32
+	var starts sync.WaitGroup
+	for range 16 {
+		dir := t.TempDir()
+		starts.Go(func() {
+			other, leave, err := Enter(cluster, protocol.Peer{Role: protocol.RoleAcceptor, ID: 1}, dir)
+			t.Cleanup(leave)
+			if other == nil && err == nil {
+				entered.Add(1)
+			}
+		})
+	}
+	starts.Wait()
+	if entered.Load() > 1 {
+		t.Errorf("%d have entered", entered.Load())
 	}
 }
