@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -262,12 +264,35 @@ func TestOnlyANodeWithTheTokenJoins(t *testing.T) {
 		must(t, first.AddMember(patient(t), added.options.Self))
 		added.options.Init = false
 		added.options.Join = true
-		if err := added.tryStart(); !errors.Is(err, bearer.ErrPeerToken) || errors.Is(err, ErrUnreachable) {
-			t.Fatalf("without the token: %v", err)
+		var log strings.Builder
+		added.options.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		if err := added.tryStart(); !errors.Is(err, bearer.ErrPeerToken) || !strings.Contains(log.String(), "wrong token") {
+			t.Fatalf("without the token: %v; log: %s", err, &log)
 		}
+		added.options.Logger = nil
 		added.options.Token = "secret"
 		added.start()
 		propose(t, added, "a=1")
+	})
+}
+
+func TestARebuildWithAWrongTokenSuggestsNoRepair(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 3)
+		for _, n := range nodes[:2] {
+			n.options.Token = "secret"
+			n.start()
+		}
+		var log strings.Builder
+		o := nodes[2].options
+		o.Init = false
+		o.AutoRebuild = true
+		o.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := Start(ctx, o); err == nil || !strings.Contains(log.String(), "wrong token") || strings.Contains(log.String(), "new-cluster") {
+			t.Errorf("%v; log: %s", err, &log)
+		}
 	})
 }
 

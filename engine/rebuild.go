@@ -16,6 +16,7 @@ import (
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -250,7 +251,10 @@ func (r *rebuilder) setAside(folder *rebuilds.Folder, p *rebuildPlan) (aside str
 func (r *rebuilder) remind(cause, obstacle error) {
 	if now := time.Now(); now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
-		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", datadir.Automatic.Err(cause), "error", obstacle,
-			"remedy", "start the other voters, or correct the cause of the error; "+datadir.WithoutMajority+", or restore a backup if none has")
+		remedy := "start the other voters, or correct the cause of the error"
+		if !errors.Is(obstacle, bearer.ErrPeerToken) { // peers that refuse the token may be a healthy majority
+			remedy += "; " + datadir.WithoutMajority + ", or restore a backup if none has"
+		}
+		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", datadir.Automatic.Err(cause), "error", obstacle, "remedy", remedy)
 	}
 }

@@ -111,7 +111,7 @@ func (s *finder) awaitMembership(ctx context.Context, o Options) (m membership, 
 		if err == nil && slices.ContainsFunc(m.Members, has) || !o.Patient && (errors.Is(err, errAlone) || time.Now().After(end)) {
 			return m, err
 		}
-		if o.Patient && ctx.Err() == nil {
+		if (o.Patient || errors.Is(err, bearer.ErrPeerToken)) && ctx.Err() == nil {
 			report.log(s.log, s.identity.Self, err)
 		}
 		select {

@@ -11,7 +11,6 @@ import (
 
 	"paxos/internal/core/meeting"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/httpx/bearer"
 	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
@@ -77,7 +76,7 @@ func Identify(ctx context.Context, o Options, first config.Servers) (*Identity, 
 func (p *Identity) join(ctx context.Context, o Options) error {
 	m, err := newFinder(o, p).awaitMembership(ctx, o)
 	switch {
-	case errors.Is(err, errAlone), errors.Is(err, bearer.ErrPeerToken):
+	case errors.Is(err, errAlone):
 		return fmt.Errorf("%w: join: %w", ErrNotMember, err)
 	case err != nil:
 		return fmt.Errorf("%w: join: %w: %w; start the members, or correct the cluster file (Options.Peers)", ErrNotMember, ErrUnreachable, err)

@@ -27,7 +27,7 @@ type Options struct {
 	Source meeting.Card
 	// Caller, if not nil, is asked in addition to the Peers.
 	Caller *Caller
-	// Log reports why a Patient node still waits.
+	// Log reports why a Patient node still waits, and a wrong token.
 	Log hclog.Logger
 	// Tokens is like engine.Options.GetTokens; nil: requests carry no token.
 	Tokens func() (send, accept []string)

@@ -17,6 +17,7 @@ import (
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/version"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/httpx/bearer"
 	"paxos/list"
 	"paxos/node"
 	"paxos/protocol"
@@ -126,6 +127,9 @@ func summarize(failures []error) error {
 	text := failures[0].Error()
 	for _, err := range failures[1:] {
 		text += "; " + err.Error()
+	}
+	if errors.Is(errors.Join(failures...), bearer.ErrPeerToken) {
+		return fmt.Errorf("%s%.0w", text, bearer.ErrPeerToken) // the text names it already
 	}
 	if slices.ContainsFunc(failures, func(err error) bool { return !IsRefusal(err) }) {
 		return errors.New(text)

@@ -85,6 +85,7 @@ func (s *listServer) dialPeer(ctx context.Context, address string) (net.Conn, er
 
 // waitingHandler answers the peers, and sends clients elsewhere.
 func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
+	var refusals logger.Limiter
 	return func(w http.ResponseWriter, r *http.Request) {
 		security := s.live.now.Load()
 		isPeer := security.tls == nil || connections.VerifyPeer(r.TLS, security.tls) == nil
@@ -92,6 +93,7 @@ func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
 		reason := founder.Waits()
 		switch err := bearer.CheckPeer(r, accepted); {
 		case err != nil && r.URL.Path == members.Path:
+			refusals.Warn(s.log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "reason", err)
 			bearer.RefusePeer(w, err)
 		case isPeer && founder.Answer(w, r):
 		case r.URL.Path == "/healthz" && reason != "": // a restart would not help
