@@ -118,7 +118,7 @@ func TestWhatARebuildPutsIntoAnOpenFolderIsClosedToOthers(t *testing.T) {
 	} {
 		dir := filepath.Join(t.TempDir(), name)
 		ok(t, os.Mkdir(dir, 0o755))
-		if name == "aside" {
+		if name == "spare" {
 			makeStoreOf(t, dir, protocol.RoleServer, list.Options{})
 		}
 		f, err := rebuilds.Lock(dir)

@@ -114,6 +114,10 @@ func TestARefusalChangesNothingAndRepeatsTheCommand(t *testing.T) {
 	}
 }
 
+func TestAMissingPortIsNotTakenForAnOpenAddress(t *testing.T) {
+	failsWith(t, cli.ExitUsage, []string{"server", "none", "--listen", "127.0.0.1"}, "want HOST:PORT")
+}
+
 func TestStartServersTakesATokenFromItsVariable(t *testing.T) {
 	dir := t.TempDir()
 	address := freeAddress(t)

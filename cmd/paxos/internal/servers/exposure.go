@@ -35,6 +35,6 @@ Or let any host read and append, but not trim or join, with such a token on ever
   %[2]s --admin-token-file token
 Or let any host do anything:
   %[2]s --insecure
-A service takes each flag as a variable, such as PAXOS_TOKEN_FILE.
-For a new cluster on this host, use 127.0.0.1 in the cluster file and in --listen.
+For a new cluster on this host, use addresses like 127.0.0.1:5001, also in any --listen.
+For a packaged service, follow docs/start/install.md, List servers.
 To give a running cluster its first token, see docs/reference/security.md, Change the tokens`

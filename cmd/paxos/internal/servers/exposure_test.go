@@ -1,7 +1,9 @@
 package servers
 
 import (
+	"crypto/x509"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -74,6 +76,18 @@ func TestAServerRequiresItsStrongestTokenFromPeers(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A peer may require either kind, whatever this server requires.
+func TestAServerSendsTheFirstLineOfBothTokenFiles(t *testing.T) {
+	for _, s := range []security{{}, {insecure: true}, {authorities: x509.NewCertPool()}} {
+		s.token = "write\nold"
+		s.adminToken = "admin\nnext"
+		s.readToken = "read"
+		if send, _ := s.peerTokens(); !slices.Equal(send, []string{"admin", "write"}) {
+			t.Errorf("%+v sends %q", s, send)
+		}
+	}
 }
 
 func TestInsecureKeepsTheTokensOfClients(t *testing.T) {

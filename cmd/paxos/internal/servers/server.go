@@ -220,6 +220,9 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	if !config.ValidName(f.clusterName) {
 		return s, fmt.Errorf("--cluster-name %q: want one word of up to 64 printable ASCII characters", f.clusterName)
 	}
+	if _, _, err := net.SplitHostPort(f.listen); err != nil && f.listen != "" {
+		return s, fmt.Errorf("--listen %q: want HOST:PORT or :PORT, such as 127.0.0.1:5000", f.listen)
+	}
 	if f.witness && f.init {
 		return s, errors.New("--witness excludes --init: start the other servers first, add this one with 'paxos member add --witness', and start it with --join")
 	}
