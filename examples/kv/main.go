@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -92,12 +93,16 @@ func main() {
 	dir := flag.String("dir", "", "folder of the store")
 	first := flag.Bool("init", false, "make the store: at the very first start only")
 	var token string
-	flag.Func("token-file", "`file` with the token that clients and the other servers must send", func(path string) (err error) {
+	flag.Func("token-file", "`file` with the token that clients and the other servers must send (Options.Token)", func(path string) (err error) {
 		token, err = readToken(path)
 		return err
 	})
-	insecure := flag.Bool("insecure", os.Getenv("PAXOS_INSECURE") == "true", "listen beyond loopback without a token, and require none from the other servers")
+	usual, _ := strconv.ParseBool(os.Getenv("PAXOS_INSECURE")) // false after an error
+	insecure := flag.Bool("insecure", usual, "listen beyond loopback without a token, and require none from the other servers (Options.Insecure)")
 	flag.Parse()
+	if *insecure {
+		log.Print("INSECURE: any host that reaches this server can join the cluster")
+	}
 	signal.Ignore(syscall.SIGHUP) // keep running when the terminal closes
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	listener, err := net.Listen("tcp", *listen)

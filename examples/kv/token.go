@@ -25,7 +25,8 @@ func readToken(path string) (string, error) {
 func requireToken(token string, next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if token != "" && subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+token)) != 1 {
-			http.Error(w, `{"error": "send the header Authorization: Bearer TOKEN", "outcome": "not_done"}`, http.StatusUnauthorized)
+			// This is the error of a list server, which "paxos backup" understands.
+			http.Error(w, `{"error": {"code": "unauthorized", "message": "valid bearer token required", "outcome": "not_done"}}`, http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)
