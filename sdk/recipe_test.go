@@ -19,7 +19,7 @@ import (
 // certificates are the files that the manual's recipe creates.
 type certificates struct{ authority, cert, key string }
 
-// followRecipe runs the first commands of the security guide, for a server at 127.0.0.1.
+// followRecipe runs the security guide's commands for certificates, for a server at 127.0.0.1.
 func followRecipe(t *testing.T) certificates {
 	needs.Programs(t, "bash", "openssl")
 	const guide = "../docs/servers/security.md"
@@ -27,7 +27,7 @@ func followRecipe(t *testing.T) certificates {
 	must(t, err)
 	page, err := doctest.Parse(guide, string(text))
 	must(t, err)
-	cmd := exec.Command("bash", "-ec", strings.ReplaceAll(page.Blocks[0].Commands(), "DNS:localhost", "IP:127.0.0.1"))
+	cmd := exec.Command("bash", "-ec", strings.ReplaceAll(page.Blocks[1].Commands(), "DNS:localhost", "IP:127.0.0.1"))
 	cmd.Dir = t.TempDir()
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
