@@ -254,6 +254,23 @@ func TestAPeerWithAnotherTokenIsNamed(t *testing.T) {
 	}
 }
 
+func TestARefusedTokenIsLoggedAlthoughThePeerWasDownBefore(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := newNodes(t, 2)
+		var log strings.Builder
+		nodes[0].options.Logger = slog.New(slog.NewTextHandler(&log, nil))
+		nodes[0].start()
+		time.Sleep(3 * time.Second)
+		nodes[1].options.Token = "secret"
+		nodes[1].start()
+		time.Sleep(3 * time.Second)
+		stopAll(nodes)
+		if strings.Count(log.String(), "wrong token") != 1 {
+			t.Errorf("the log is: %s", &log)
+		}
+	})
+}
+
 func TestOnlyANodeWithTheTokenJoins(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := newNodes(t, 2)
