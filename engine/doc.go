@@ -71,6 +71,7 @@
 //
 //	engine.go        the type Engine
 //	start.go         Start, and its wait for the machine; join.go has the start in the background
+//	access.go        who may call the node: tokens, and the refusal of an open one; peertls.go has the certificates
 //	startstates.go   the states in which a start opens, repairs or replaces the store
 //	open.go          one attempt to open the store, and to start the node on it
 //	rebuild.go       the checks and steps of Options.AutoRebuild

@@ -3,4 +3,5 @@
 //
 // A server takes its flags also from variables (environment.go), finds its own line in the cluster
 // file (server_discover.go), and reloads its certificates and tokens (security.go, certificate.go).
+// It refuses to listen beyond loopback without a token (exposure.go).
 package servers
