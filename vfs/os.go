@@ -3,7 +3,6 @@ package vfs
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -107,38 +106,6 @@ func inheritOwner(dir string) {
 func (OS) SyncDir(dir string) error {
 	// Only opening the folder needs a descriptor, so a failed sync is not repeated (rule 9).
 	return RetryTooManyFiles(func() error { return platform.Of(dir).SyncDir(dir) })
-}
-
-// Lock implements [FS] with flock(2). The kernel releases the lock when the
-// process ends for any reason.
-func (OS) Lock(path string) (io.Closer, error) {
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, system.FileMode)
-	if err == nil {
-		system.InheritOwner(f)
-	} else {
-		f, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, system.FileMode)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err = system.Lock(f); err == nil {
-		return lockedFile{f}, nil
-	}
-	_ = f.Close() // nothing was written
-	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, fmt.Errorf("vfs: lock %s: %w", path, ErrLocked)
-	}
-	return nil, fmt.Errorf("vfs: lock %s: %w", path, err)
-}
-
-// lockedFile is a file whose lock this process holds.
-type lockedFile struct{ file *os.File }
-
-// Close releases the lock before it closes the file. Closing alone is not enough while
-// another goroutine starts a process, which shares the lock until its exec.
-func (l lockedFile) Close() error {
-	_ = system.Unlock(l.file) // closing releases it too, at worst a moment later
-	return l.file.Close()
 }
 
 // Size implements [FS].

@@ -8,7 +8,7 @@ import (
 
 // Check reads and validates a log with the code of Open, but changes nothing and takes no lock.
 // It returns what Open would find, or the damage that Open would report. Only FS, Dir, LogID,
-// Durable and OnGap of Options are used; a LogID of 0 accepts any log. Unlike Open, it fails if the folder
+// KeepFrom, Durable and OnGap of Options are used; a LogID of 0 accepts any log. Unlike Open, it fails if the folder
 // is missing, leaves Report.Cut at 0, and accepts a log that awaits its journal; see CheckUnlinked.
 //
 // If another process is writing to the log, data after the durable end known to that
@@ -32,7 +32,8 @@ func Check(o Options, from Position, replay Replay) (Report, error) {
 	}
 	rc := &recovery{log: &Log{fs: o.FS, dir: o.Dir, logID: o.LogID}, openFile: o.FS.OpenRead, replay: replay, durable: o.Durable, onGap: o.OnGap, recorded: end.of(o.LogID), seq: 1}
 	err = rc.run(needed, from)
-	return rc.report, cmp.Or(err, closeSegments(rc.open))
+	_, _, _, missing := f.splitAt(o.Dir, from, o.KeepFrom) // last, because the records after from are readable all the same
+	return rc.report, cmp.Or(err, closeSegments(rc.open), missing)
 }
 
 // readLogID returns the log ID in the header of a segment, or 0 if the header is not valid.

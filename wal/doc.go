@@ -18,7 +18,7 @@
 // The package starts no goroutines. Prepare and DropBefore do the slow file operations: they
 // create, rename and remove files. Call them from a separate goroutine to
 // keep this work out of Commit. Call [Log.SyncEnd] there too, so that the loss of the last
-// batches is detected even after a power failure.
+// batches is detected even after a power failure, and so that a deleted segment ends the log.
 //
 // The first error of a file operation is permanent (safety rule 9): every later call that
 // would change a file returns it, and no sync is retried. Acknowledged batches are on disk.
@@ -31,7 +31,7 @@
 //
 //   - format.go and header.go: encoding of frames and segment headers;
 //   - batch.go and log.go: encoding and committing batches;
-//   - segment.go, upkeep.go and folder.go: life cycle of segment files;
+//   - segment.go, upkeep.go and folder.go: life cycle of segment files; names.go: files that are deleted while the log is open;
 //   - reader.go and batches.go: decoding frames and batches;
 //   - recovery.go, damage.go and tail.go: the three steps of Open: replay, distinguish a torn
 //     tail from damage, prepare the end of the log for new batches;

@@ -105,16 +105,22 @@ func (l *Log) recordEnd(end Position) error {
 
 // SyncEnd makes the recorded end of the log durable, so that the loss of the batches before it is
 // detected even after a power failure. Call it from a separate goroutine, every SyncEndEvery.
-// It does nothing if nothing was committed. An error is permanent for the log.
+// It includes CheckNames, and syncs nothing if nothing was committed. An error is permanent for the log.
 func (l *Log) SyncEnd() error {
+	if !l.endFile.unsynced.Load() {
+		return l.CheckNames()
+	}
 	l.filesMu.Lock()
 	defer l.filesMu.Unlock()
 	return l.syncEnd()
 }
 
 func (l *Log) syncEnd() error {
-	if err := l.usable(); err != nil || !l.endFile.unsynced.Swap(false) {
-		return err
+	if err := l.checkNames(); err != nil {
+		return l.fail(err)
+	}
+	if !l.endFile.unsynced.Swap(false) {
+		return nil
 	}
 	if err := l.endFile.file.Sync(); err != nil {
 		return l.fail(fmt.Errorf("wal: sync %s: %w", endPath(l.dir), err))

@@ -79,6 +79,7 @@ func OpenJournal(o Options) (*Journal, error) {
 	if j.log, _, err = Open(o, Position{}, nil); err != nil {
 		return nil, errors.Join(err, j.lock.Close())
 	}
+	j.log.ofJournal = true
 	// Replay begins after a batch, so that a journal without its segments is not taken for an empty one.
 	var first Batch
 	first.Add(typeCopy)

@@ -32,6 +32,9 @@ const linkID = math.MaxUint64
 
 func linkPath(dir string) string { return filePath(dir, linkID, kindSegment) }
 
+// linkedPath returns the journal's file with the path of the log.
+func (k *link) linkedPath() string { return filePath(k.journal.dir, k.number, kindLinked) }
+
 // CheckUnlinked returns ErrLinked if the log in dir is open with a Journal,
 // or was when its process ended, and the journal has not been replayed.
 func CheckUnlinked(fsys vfs.FS, dir string) error {
@@ -76,7 +79,7 @@ func (l *Log) linkTo(j *Journal) error {
 	if err != nil {
 		return err
 	}
-	if err := writeChecked(l.fs, filePath(j.dir, l.link.number, kindLinked), []byte(relative)); err != nil {
+	if err := writeChecked(l.fs, l.link.linkedPath(), []byte(relative)); err != nil {
 		return err
 	}
 	return writeChecked(l.fs, linkPath(l.dir), encodeFixed(linkFile{j.log.logID, l.link.number}))
@@ -88,10 +91,16 @@ func (l *Log) unlink() error {
 	if j == nil {
 		return nil
 	}
-	if err := cmp.Or(j.log.usable(), l.syncCopied()); err != nil {
+	err := cmp.Or(j.log.usable(), l.syncCopied())
+	if errors.Is(err, errCopiesDeleted) { // no sync has failed, so the log can still make its batches durable
+		if err = nil; l.link.unsynced {
+			err = l.sync(l.active.file, l.active.path)
+		}
+	}
+	if err != nil {
 		return err
 	}
-	return removeInOrder(l.fs, linkPath(l.dir), filePath(j.dir, l.link.number, kindLinked))
+	return removeInOrder(l.fs, linkPath(l.dir), l.link.linkedPath())
 }
 
 // removeInOrder removes files durably, one after the other. It also syncs the folder of

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"paxos/internal/sys/disklock"
+	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
 
@@ -24,7 +25,8 @@ const (
 type Options struct {
 	// FS is the file system. The default is vfs.OS{}.
 	FS vfs.FS
-	// Dir is the log's folder, which must not have other users. Open creates it.
+	// Dir is the log's folder, which must not have other users. Open creates it. With
+	// the default FS, a relative path keeps its meaning if the working directory changes later.
 	Dir string
 	// LogID identifies the log and must not be 0. Choose it at random when a store is formatted.
 	// Open refuses a log with another ID.
@@ -56,6 +58,9 @@ type Options struct {
 
 func (o Options) withDefaults() (Options, error) {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
+	if _, onDisk := o.FS.(vfs.OS); onDisk {
+		o.Dir = system.Anchor(o.Dir)
+	}
 	o.SegmentBytes = cmp.Or(o.SegmentBytes, DefaultSegmentBytes)
 	o.KeepRecycled = cmp.Or(o.KeepRecycled, DefaultKeepRecycled)
 	if o.Sync == nil {
@@ -73,7 +78,7 @@ func (o Options) withDefaults() (Options, error) {
 	return o, nil
 }
 
-// Log is an open log. Commit and Close may run concurrently with Prepare, DropBefore and SyncEnd. End,
+// Log is an open log. Commit and Close may run concurrently with Prepare, DropBefore, SyncEnd and CheckNames. End,
 // LeaveSegment and Stats may be called at any time.
 type Log struct {
 	fs           vfs.FS
@@ -83,11 +88,12 @@ type Log struct {
 	keepRecycled int
 	syncFile     func(vfs.File) error
 	lock         io.Closer
+	ofJournal    bool  // it has the copies of a Journal
 	unread       error // the damage of a bad block that Salvage has skipped, here or in the journal; nil: none
 
 	// commitMu is held by Commit and Close. It guards the position of the next batch.
 	commitMu  sync.Mutex
-	active    *segment // nil before the first batch
+	active    *segment // nil before the first batch; set with mu, too, so that it may be read with either
 	off       int64    // of the next batch
 	seq       uint64   // of the next batch
 	clean     bool     // the last batch is a clean close
@@ -189,6 +195,9 @@ func (l *Log) ensureSpace(records int) error {
 		if err := l.syncCopied(); err != nil {
 			return err
 		}
+		if err := l.checkActive(); err != nil {
+			return err
+		}
 		next, err := l.nextSegment()
 		if err != nil {
 			return err
@@ -198,7 +207,9 @@ func (l *Log) ensureSpace(records int) error {
 				return fmt.Errorf("wal: close %s: %w", l.active.path, err)
 			}
 		}
+		l.mu.Lock()
 		l.active, l.off = next, headerBytes
+		l.mu.Unlock()
 		l.bypassCache()
 	}
 	return nil
@@ -235,7 +246,8 @@ func (l *Log) Close() error {
 	if l.usable() == nil && l.active != nil && !l.clean {
 		_, _ = l.write(&l.closing, typeClose) // usable returns the error below
 	}
-	first, open := l.syncEnd(), l.ready
+	first := l.syncEnd()
+	open := l.ready
 	if l.active != nil {
 		open = append(open, l.active)
 	}

@@ -81,7 +81,9 @@ func TestACommitIsOneWriteAndOneSyncAndNeverChangesASize(t *testing.T) {
 	for range 60 { // over several segments
 		must(t, l.Prepare())
 		writes, syncs, all := fsys.Count(vfs.OpWrite), fsys.Count(vfs.OpSync), fsys.Count(vfs.OpAny)
-		commit(t, l, strings.Repeat("x", 100))
+		if before := l.End(); commit(t, l, strings.Repeat("x", 100)).Segment > before.Segment {
+			all += 2 // the names of both segments are checked
+		}
 		if fsys.Count(vfs.OpWrite) != writes+2 || fsys.Count(vfs.OpSync) != syncs+1 || fsys.Count(vfs.OpAny) != all+3 {
 			t.Fatalf("a commit took %d operations", fsys.Count(vfs.OpAny)-all)
 		}

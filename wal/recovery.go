@@ -86,13 +86,19 @@ func openWith(o Options, restore func(*Log, Options) error) (*Log, error) {
 	if l.lock, err = l.fs.Lock(filepath.Join(l.dir, lockName)); err != nil {
 		return nil, fmt.Errorf("wal: lock %s: %w", l.dir, err)
 	}
+	restored := false
+	defer func() {
+		if !restored { // also if the caller's replay panics
+			l.abandon()
+		}
+	}()
 	if err = l.checkLink(o.Journal); err == nil {
 		err = restore(l, o)
 	}
 	if err != nil {
-		l.abandon()
 		return nil, err
 	}
+	restored = true
 	if o.Journal != nil && o.Journal.kept == nil {
 		if err := l.linkTo(o.Journal); err != nil {
 			err = l.fail(fmt.Errorf("wal: link %s to the journal: %w", l.dir, err))
@@ -129,6 +135,7 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 		return Report{}, err
 	}
 	rc := &recovery{log: l, openFile: l.fs.Open, replay: replay, durable: o.Durable, onGap: o.OnGap, recorded: end.of(l.logID), seq: 1}
+	defer func() { _ = closeSegments(rc.open) }() // after an error or a panic
 	err = rc.run(needed, from)
 	if err == nil {
 		err = rc.cleanTail()
@@ -143,7 +150,6 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 		err = l.recordEnd(rc.report.End)
 	}
 	if err != nil {
-		_ = closeSegments(rc.open) // return the first error
 		return Report{}, err
 	}
 	l.segments = slices.Concat(kept, needed)
@@ -152,6 +158,7 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 		l.active, l.off = rc.open[0], rc.tail
 		l.ready = slices.Clone(rc.open[1:])
 		l.end = rc.report.End
+		rc.open = nil
 	}
 	l.countFiles()
 	return rc.report, nil

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path/filepath"
 
 	"paxos/internal/folder/diskread"
@@ -15,6 +16,7 @@ type segment struct {
 	header
 	path string
 	file vfs.File
+	info fs.FileInfo // of file; see identify
 	// source reads file. A segment that this process has made is not read.
 	source diskread.File
 	// filled is the offset up to which the blocks need no zeros; see fillAhead.
@@ -29,22 +31,31 @@ var zeros = vfs.Aligned(blockBytes)
 // makeSegment creates and opens the file of segment id, from a spare file if there is one. The
 // file gets its final name only when its content is durable; see docs/internals/wal.md.
 func (l *Log) makeSegment(id uint64, resumes Position) (*segment, error) {
-	from, open := filePath(l.dir, id, kindNew), l.fs.Create
-	if n := len(l.spares); n > 0 { // its content does not matter: no frame in it is valid under another segment number
-		from, open = filePath(l.dir, l.spares[n-1].id, kindSpare), l.fs.Open
-		l.spares = l.spares[:n-1]
-	}
-	file, err := open(from)
+	from, file, err := l.openUnused(id)
 	if err != nil {
 		return nil, fmt.Errorf("wal: open %s: %w", from, err)
 	}
 	h := header{id: id, logID: l.logID, size: l.segmentBytes, resumes: resumes}
-	s := &segment{header: h, path: filePath(l.dir, id, kindSegment), file: file}
+	s := &segment{header: h, path: filePath(l.dir, id, kindSegment), file: file, info: identify(l.fs, file)}
 	if err := l.nameSegment(s, from); err != nil {
 		_ = file.Close() // return the first error
 		return nil, err
 	}
 	return s, nil
+}
+
+// openUnused opens a spare file that still exists, or else creates a file for segment id.
+func (l *Log) openUnused(id uint64) (path string, file vfs.File, err error) {
+	// The content of a spare does not matter: no frame in it is valid under another segment number.
+	for n := len(l.spares) - 1; n >= 0; n-- {
+		path, l.spares = filePath(l.dir, l.spares[n].id, kindSpare), l.spares[:n]
+		if file, err = l.fs.Open(path); !absent(err) {
+			return path, file, err
+		}
+	}
+	path = filePath(l.dir, id, kindNew)
+	file, err = l.fs.Create(path)
+	return path, file, err
 }
 
 // nameSegment writes the header of segment s to the file at from, and renames it.
@@ -126,7 +137,7 @@ func openSegment(fsys vfs.FS, path string, id, logID uint64, open func(string) (
 
 // existingSegment returns the segment in an open file, without its header.
 func existingSegment(fsys vfs.FS, path string, file vfs.File) *segment {
-	return &segment{path: path, file: file, source: diskread.File{FS: fsys, Path: path, Under: file}}
+	return &segment{path: path, file: file, info: identify(fsys, file), source: diskread.File{FS: fsys, Path: path, Under: file}}
 }
 
 func (s *segment) readHeader(id, logID uint64) (header, error) {

@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -15,8 +16,11 @@ func (l *Log) Prepare() error {
 	if err := l.usable(); err != nil {
 		return err
 	}
-	if len(l.segments) == 0 || l.isReady() {
+	if len(l.segments) == 0 || l.firstReady() != nil {
 		return nil
+	}
+	if err := l.checkActive(); err != nil { // the folder may be that of another log by now
+		return l.fail(err)
 	}
 	if err := l.addSegment(Position{}); err != nil {
 		return l.fail(err)
@@ -26,15 +30,20 @@ func (l *Log) Prepare() error {
 
 // nextSegment returns the prepared segment, or makes one.
 func (l *Log) nextSegment() (*segment, error) {
-	if s := l.takeReady(); s != nil {
-		return s, nil
+	if s := l.firstReady(); s != nil {
+		switch err := l.checkName(s); {
+		case err == nil && l.take(s):
+			return s, nil
+		case errors.Is(err, errLookup):
+			return nil, err
+		}
 	}
 	l.filesMu.Lock() // waits for a concurrent Prepare
 	defer l.filesMu.Unlock()
-	if err := l.usable(); err != nil {
+	if err := l.checkNames(); err != nil {
 		return nil, err
 	}
-	if !l.isReady() {
+	if l.firstReady() == nil {
 		if err := l.addSegment(Position{}); err != nil {
 			return nil, err
 		}
@@ -68,20 +77,31 @@ func (l *Log) addSegment(resumes Position) error {
 	return nil
 }
 
-func (l *Log) isReady() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return len(l.ready) > 0
-}
-
-func (l *Log) takeReady() *segment {
+// firstReady returns the next prepared segment, or nil if there is none.
+func (l *Log) firstReady() *segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.ready) == 0 {
 		return nil
 	}
-	s := l.ready[0]
+	return l.ready[0]
+}
+
+// take removes s from the prepared segments, and reports whether it was still the next one.
+func (l *Log) take(s *segment) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.ready) == 0 || l.ready[0] != s {
+		return false
+	}
 	l.ready = slices.Delete(l.ready, 0, 1)
+	return true
+}
+
+// takeReady removes the next prepared segment, which must exist. The caller holds filesMu.
+func (l *Log) takeReady() *segment {
+	s := l.firstReady()
+	l.take(s)
 	return s
 }
 
@@ -107,6 +127,9 @@ func (l *Log) DropBefore(p Position) error {
 	if n == 0 {
 		return nil
 	}
+	if err := l.checkActive(); err != nil { // the folder may be that of another log by now
+		return l.fail(err)
+	}
 	if err := l.recycle(l.segments[:n]); err != nil {
 		return l.fail(err)
 	}
@@ -129,7 +152,7 @@ func (l *Log) FreeSpares() error {
 	defer l.countFiles()
 	for ; len(l.spares) > 1; l.spares = l.spares[1:] {
 		path := filePath(l.dir, l.spares[0].id, kindSpare)
-		if err := l.fs.Remove(path); err != nil {
+		if err := l.fs.Remove(path); err != nil && !absent(err) {
 			return l.fail(fmt.Errorf("wal: remove %s: %w", path, err))
 		}
 	}
@@ -137,21 +160,23 @@ func (l *Log) FreeSpares() error {
 }
 
 // recycle turns segments into spare files, or removes them. The renames are
-// durable before a file is reused.
+// durable before a file is reused. A segment that is gone already is no loss.
 func (l *Log) recycle(old []entry) error {
 	spares := l.spares
 	for _, e := range old {
 		path := filePath(l.dir, e.id, kindSegment)
 		if len(spares) >= l.keepRecycled || e.size != l.segmentBytes {
-			if err := l.fs.Remove(path); err != nil {
+			if err := l.fs.Remove(path); err != nil && !absent(err) {
 				return fmt.Errorf("wal: remove %s: %w", path, err)
 			}
 			continue
 		}
-		if err := l.fs.Rename(path, filePath(l.dir, e.id, kindSpare)); err != nil {
+		switch err := l.fs.Rename(path, filePath(l.dir, e.id, kindSpare)); {
+		case err == nil:
+			spares = append(spares, e)
+		case !absent(err):
 			return fmt.Errorf("wal: rename %s to a spare: %w", path, err)
 		}
-		spares = append(spares, e)
 	}
 	if err := l.syncDir(); err != nil {
 		return err

@@ -1,0 +1,294 @@
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"paxos/vfs"
+)
+
+// fillUpTo commits numbered records until the log is in a segment, and returns them.
+func fillUpTo(t *testing.T, l *Log, segment uint64) (payloads []string) {
+	t.Helper()
+	for l.End().Segment < segment {
+		payloads = append(payloads, fmt.Sprintf("%v %0200d", l.End(), 0))
+		commit(t, l, payloads[len(payloads)-1])
+	}
+	return payloads
+}
+
+func TestADeletedPreparedSegmentIsMadeAgain(t *testing.T) {
+	for name, notice := range map[string]func(*Log) error{
+		"by Commit":  func(*Log) error { return nil },
+		"by SyncEnd": (*Log).SyncEnd,
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMem(t, 1)
+			l, _, _ := open(t, m, Position{})
+			want := fillUpTo(t, l, 1)
+			must(t, l.Prepare())
+			must(t, m.Remove(segmentPath(2)))
+			must(t, notice(l))
+			if _, err := m.Size(segmentPath(2)); (err == nil) != (name == "by SyncEnd") {
+				t.Errorf("before the next commit: %v", err)
+			}
+			want = append(want, fillUpTo(t, l, 3)...)
+			m = m.Crash()
+			_, records, _ := open(t, m, Position{})
+			wantRecords(t, records, want...)
+		})
+	}
+}
+
+// Open leaves two prepared segments if it cuts the first batch of a segment.
+func TestADeletedPreparedSegmentLeavesNoGap(t *testing.T) {
+	m := newMem(t, 1)
+	forge(1).batch(1, "a").writeTo(t, m)
+	forge(2).torn(2, false).writeTo(t, m)
+	forge(3).writeTo(t, m)
+	l, _, _ := open(t, m, Position{})
+	must(t, m.Remove(segmentPath(2)))
+	must(t, l.Close())
+	_, records, _ := open(t, m, Position{})
+	wantRecords(t, records, "a")
+}
+
+func TestADeletedActiveSegmentEndsTheLog(t *testing.T) {
+	for name, notice := range map[string]func(*Log) error{
+		"SyncEnd":    (*Log).SyncEnd,
+		"Close":      (*Log).Close,
+		"Prepare":    (*Log).Prepare,
+		"DropBefore": func(l *Log) error { return l.DropBefore(l.End()) },
+		"leaving it": func(l *Log) error {
+			l.LeaveSegment()
+			_, err := l.Commit(batchOf("a"))
+			return err
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMem(t, 1)
+			l, _, _ := open(t, m, Position{})
+			fillUpTo(t, l, 2)
+			must(t, l.SyncEnd())
+			must(t, m.Remove(segmentPath(2)))
+			wantCorrupt(t, notice(l), segmentPath(2), 0)
+			if _, err := l.Commit(batchOf("b")); err == nil {
+				t.Error("a later batch is acknowledged")
+			}
+			if _, err := m.Size(segmentPath(1)); err != nil {
+				t.Error("an older segment is gone: ", err)
+			}
+			m.Kill()
+			_, _, _, err := tryOpen(options(m), Position{})
+			if !errors.Is(err, ErrCorrupt) {
+				t.Errorf("Open: %v", err)
+			}
+		})
+	}
+}
+
+func TestOnlyALogThatWritesEndsAtAFailedLookup(t *testing.T) {
+	fsys := vfs.NewFaulty(newMem(t, 1), vfs.Fault{})
+	l, _, _ := open(t, fsys, Position{})
+	commit(t, l, "a")
+	must(t, l.SyncEnd())
+	fsys.Arm(vfs.Fault{Kinds: vfs.OpRead, N: 1, Forever: true, Err: syscall.EIO})
+	must(t, l.SyncEnd())
+	commit(t, l, "b")
+	if err := l.SyncEnd(); !errors.Is(err, syscall.EIO) {
+		t.Errorf("after a commit: %v", err)
+	}
+}
+
+func TestPreparedSegmentsAreMadeAgainBesideCommits(t *testing.T) {
+	m := newMem(t, 1)
+	l, _, _ := open(t, m, Position{})
+	var want []string
+	for segment := uint64(2); segment < 100; segment++ {
+		want = append(want, fillUpTo(t, l, segment-1)...)
+		must(t, errors.Join(l.Prepare(), m.Remove(segmentPath(segment))))
+		checked := make(chan error)
+		go func() { checked <- l.CheckNames() }()
+		l.LeaveSegment()
+		want = append(want, fillUpTo(t, l, segment)...)
+		must(t, <-checked)
+	}
+	_, records, _ := open(t, m.Crash(), Position{})
+	wantRecords(t, records, want...)
+}
+
+func TestFilesThatTheLogNoLongerNeedsMayBeDeleted(t *testing.T) {
+	spare := func(id uint64) string { return filePath(testDir, id, kindSpare) }
+	for name, do := range map[string]func(*Log, vfs.FS) error{
+		"a spare that is reused":  func(l *Log, m vfs.FS) error { return errors.Join(m.Remove(spare(2)), l.Prepare()) },
+		"a spare that is removed": func(l *Log, m vfs.FS) error { return errors.Join(m.Remove(spare(1)), l.FreeSpares()) },
+		"a segment that becomes a spare": func(l *Log, m vfs.FS) error {
+			return errors.Join(m.Remove(segmentPath(3)), l.DropBefore(Position{Segment: 4}))
+		},
+		"a segment that is removed": func(l *Log, m vfs.FS) error {
+			return errors.Join(m.Remove(segmentPath(6)), l.DropBefore(l.End()))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newMem(t, 1)
+			l, _, _ := open(t, m, Position{})
+			fillUpTo(t, l, 7)
+			from := l.End()
+			must(t, l.DropBefore(Position{Segment: 3}))
+			must(t, do(l, m))
+			want := fillUpTo(t, l, 12)
+			m = m.Crash()
+			_, records, _ := open(t, m, from)
+			wantRecords(t, records, want...)
+		})
+	}
+}
+
+func onDisk(dir string) Options { return Options{Dir: dir, LogID: testID, SegmentBytes: testSegment} }
+
+func TestACopyInThePlaceOfASegmentIsNotTheSegment(t *testing.T) {
+	dir := t.TempDir()
+	replace := func(id uint64) {
+		path := SegmentPath(dir, id)
+		content, err := os.ReadFile(path)
+		must(t, errors.Join(err, os.WriteFile(path+".copy", content, 0o600), os.Rename(path+".copy", path)))
+	}
+	l, _, _, err := tryOpen(onDisk(dir), Position{})
+	must(t, err)
+	want := fillUpTo(t, l, 1)
+	must(t, l.Prepare())
+	replace(2)
+	want = append(want, fillUpTo(t, l, 2)...)
+	must(t, l.Close())
+
+	l, records, _, err := tryOpen(onDisk(dir), Position{})
+	must(t, err)
+	defer l.Close()
+	wantRecords(t, records, want...)
+	replace(2)
+	wantCorrupt(t, l.SyncEnd(), SegmentPath(dir, 2), 0)
+}
+
+func TestADeletedLockFileAdmitsNoSecondWriter(t *testing.T) {
+	dir := t.TempDir()
+	l, _, _, err := tryOpen(onDisk(dir), Position{})
+	must(t, err)
+	defer l.Close()
+	must(t, os.Remove(filepath.Join(dir, lockName)))
+	if _, _, _, err := tryOpen(onDisk(dir), Position{}); !errors.Is(err, vfs.ErrLocked) {
+		t.Errorf("the second Open: %v", err)
+	}
+}
+
+func TestAPanicInTheReplayReleasesTheLock(t *testing.T) {
+	m := newMem(t, 1)
+	l, _, _ := open(t, m, Position{})
+	commit(t, l, "a")
+	must(t, l.Close())
+	bug := func(Position, uint8, []byte) error { panic("a bug") }
+	for name, start := range map[string]func(){
+		"Open":    func() { _, _, _ = Open(options(m), Position{}, bug) },
+		"Salvage": func() { _, _ = Salvage(options(m), Position{}, bug) },
+	} {
+		func() {
+			defer func() {
+				if recover() == nil {
+					t.Errorf("%s hides the panic", name)
+				}
+			}()
+			start()
+		}()
+		l, records, _ := open(t, m, Position{})
+		wantRecords(t, records, "a")
+		must(t, l.Close())
+	}
+}
+
+func TestALogStaysInItsFolderWhenTheWorkingDirectoryChanges(t *testing.T) {
+	home := t.TempDir()
+	t.Chdir(home)
+	journal, err := OpenJournal(onDisk("journal"))
+	must(t, err)
+	o := onDisk("log")
+	o.Journal = journal
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	t.Chdir(t.TempDir())
+	want := fillUpTo(t, l, 3)
+	must(t, errors.Join(journal.Trim(), l.Close(), journal.Close()))
+	l, records, _, err := tryOpen(onDisk(filepath.Join(home, "log")), Position{})
+	must(t, err)
+	defer l.Close()
+	wantRecords(t, records, want...)
+}
+
+// Without these files, a replay would not bring the batches back that are durable only in the journal.
+func TestADeletedLinkToTheJournalEndsTheLog(t *testing.T) {
+	for _, path := range []string{linkPath(testDir), filePath("/journal", 1, kindLinked)} {
+		t.Run(filepath.Ext(path), func(t *testing.T) {
+			m := newMem(t, 1)
+			journal, err := OpenJournal(Options{FS: m, Dir: "/journal", LogID: 1, SegmentBytes: testSegment})
+			must(t, err)
+			o := options(m)
+			o.Journal = journal
+			l, _, _, err := tryOpen(o, Position{})
+			must(t, err)
+			commit(t, l, "a")
+			must(t, m.Remove(path))
+			if err := l.SyncEnd(); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), path) {
+				t.Errorf("SyncEnd: %v", err)
+			}
+			_ = l.Close()
+			m = m.Crash()
+			_, records, _ := open(t, m, Position{})
+			wantRecords(t, records, "a")
+		})
+	}
+}
+
+func TestCheckNeedsTheSegmentsThatOpenKeeps(t *testing.T) {
+	m := newMem(t, 1)
+	l, _, _ := open(t, m, Position{})
+	fillUpTo(t, l, 4)
+	from := l.End()
+	commit(t, l, "a")
+	must(t, errors.Join(l.Close(), m.Remove(segmentPath(2))))
+	o := options(m)
+	o.KeepFrom = 1
+	report, err := Check(o, from, nil)
+	wantCorrupt(t, err, segmentPath(2), 0)
+	if report.Records != 1 {
+		t.Errorf("%d records are replayed", report.Records)
+	}
+	o.KeepFrom = 3
+	_, err = Check(o, from, nil)
+	must(t, err)
+}
+
+func TestTheLogsOutliveADeletedSegmentOfTheirJournal(t *testing.T) {
+	m := newMem(t, 1)
+	j := Options{FS: m, Dir: "/journal", LogID: 1, SegmentBytes: testSegment}
+	journal, err := OpenJournal(j)
+	must(t, err)
+	o := options(m)
+	o.Journal = journal
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	commit(t, l, "a")
+	deleted := SegmentPath("/journal/"+journalLogName, 1)
+	must(t, m.Remove(deleted))
+	if err := journal.SyncEnd(); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), deleted) {
+		t.Errorf("SyncEnd: %v", err)
+	}
+	_, _ = l.Close(), journal.Close()
+
+	m = m.Crash()
+	must(t, ReplayJournal(m, j.Dir))
+	_, records, _ := open(t, m, Position{})
+	wantRecords(t, records, "a")
+}
