@@ -63,13 +63,12 @@ func (p *promiseBound) keep(files *storeFiles, b protocol.Ballot) error {
 	return nil
 }
 
-// refuseSalvage returns the error for a voter whose log has the given damage, and whose bound is not proven.
+// refuseSalvage returns the error for a voter whose log has the given damage, and whose bound is not proven. Open adds the remedy.
 func (p *promiseBound) refuseSalvage(damage error) error {
 	if p.damage != nil {
 		damage = fmt.Errorf("%w: %w", damage, p.damage)
 	}
-	return fmt.Errorf("%w; the lost promises have no known bound, because an earlier release wrote the log or %s is damaged: use 'paxos repair cut-tail' (docs/reference/recovery.md)",
-		damage, boundName)
+	return fmt.Errorf("%w; the lost promises have no known bound, because %s is missing or damaged", damage, boundName)
 }
 
 // salvageBallot returns the ballot that voter id promises after a salvage: one above the

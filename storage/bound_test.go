@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
@@ -95,7 +96,7 @@ func TestALogWithoutAProvenBoundIsNotSalvaged(t *testing.T) {
 	} {
 		w := lostPromise(t, 2)
 		must(t, lose(w.fs))
-		if _, err := w.openRepairing(nil); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "cut-tail") {
+		if _, err := w.openRepairing(nil); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), datadir.Remedy) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

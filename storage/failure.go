@@ -85,6 +85,8 @@ func (s *Store) fail(doing string, err error) error {
 	const lasting = "nothing that was acknowledged is lost"
 	err = Denied(wrapDiskFull(classify(err), s.dir), s.dir)
 	switch {
+	case errors.Is(err, wal.ErrCorrupt):
+		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, s.dir, displacedRemedy)
 	case errors.Is(err, ErrCorrupt):
 		err = fmt.Errorf("%s: %w: store %s closed", doing, err, s.dir)
 	case errors.Is(err, ErrDiskFull), errors.Is(err, fs.ErrPermission):

@@ -8,12 +8,15 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"paxos/internal/folder/datadir"
 	"paxos/vfs"
-	"paxos/wal"
 )
 
 // Writes and syncs of an open file succeed after the file was deleted, but no later start finds
 // the data. So what a store reports is durable (rule 1) only while its files have their names.
+
+// displacedRemedy is the remedy for a store that has ended because a file is no longer in place.
+const displacedRemedy = "move back what was moved, and start again; if the store is refused then, " + datadir.Remedy
 
 // openedFile is a file or folder as it was when the store was opened.
 type openedFile struct {
@@ -40,26 +43,29 @@ func (s *Store) rememberFiles() {
 // A sleeping group calls it when it wakes.
 func (s *Store) CheckFolder() error {
 	if path := s.displacedFile(); path != "" {
-		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open: move it back, or rebuild the store (docs/reference/recovery.md)",
-			ErrCorrupt, path))
+		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open; %s", ErrCorrupt, path, displacedRemedy))
+	}
+	if err := s.log.CheckNames(); err != nil {
+		return s.fail("check the files of the log", err)
 	}
 	return nil
 }
 
 // displacedFile returns the path of a file that is no longer in place, or "" if there is none.
 func (s *Store) displacedFile() string {
-	missing := func(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
 	for _, f := range s.opened {
-		if info, err := os.Stat(f.path); missing(err) || err == nil && !os.SameFile(info, f.info) {
+		if info, err := os.Stat(f.path); isAbsent(err) || err == nil && !os.SameFile(info, f.info) {
 			return f.path
 		}
 	}
-	s.logFrontMu.RLock() // otherwise the log could move on, and drop the segment
-	defer s.logFrontMu.RUnlock()
-	for _, path := range []string{filepath.Join(s.dir, IdentityName), wal.SegmentPath(s.logDir(), s.log.End().Segment)} {
-		if _, err := s.fs.Size(path); missing(err) {
-			return path
-		}
+	path := filepath.Join(s.dir, IdentityName)
+	if _, err := s.fs.Size(path); isAbsent(err) {
+		return path
 	}
 	return ""
+}
+
+// isAbsent reports whether err means that there is nothing at a path.
+func isAbsent(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }

@@ -29,6 +29,9 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if err != nil || head == nil {
 		return false, nil // Open reports what else is wrong
 	}
+	if _, err := s.fs.Size(wal.SegmentPath(s.logDir(), s.last.Covers.Segment)); isAbsent(err) {
+		return false, nil // Open refuses the store anyway, so the caller need not wait for a peer
+	}
 	if inLog {
 		if err := s.checkReferencedEnd(); err != nil {
 			return false, err

@@ -59,6 +59,13 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 	}, nil
 }
 
+// FirstNeeded returns the first segment of the log without which Open refuses the store whose database tx reads.
+func (s *StateRecord) FirstNeeded(tx kv.Tx) (uint64, error) {
+	var front logFront
+	err := front.open(tx, &storeFiles{dbPath: DatabaseName})
+	return front.firstNeeded(s.Covers), err
+}
+
 // CheckHead compares a head, or nil for none, with the length and checksum in the checkpoint.
 func (s *StateRecord) CheckHead(head []byte) error { return s.state.checkHead(head) }
 

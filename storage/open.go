@@ -15,6 +15,7 @@ import (
 	"paxos/internal/base/crc"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -23,7 +24,7 @@ import (
 
 // Options configures a store.
 type Options struct {
-	// Dir is the store's folder.
+	// Dir is the store's folder. With the default FS, a relative path keeps its meaning if the working directory changes later.
 	Dir string
 	// Want is the expected identity. Its Store is 0.
 	Want Identity
@@ -80,6 +81,9 @@ const (
 
 func (o Options) withDefaults() (Options, error) {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
+	if _, onDisk := o.FS.(vfs.OS); onDisk {
+		o.Dir = system.Anchor(o.Dir)
+	}
 	o.Want.Version = cmp.Or(o.Want.Version, FormatVersion)
 	if o.OpenDB == nil {
 		o.OpenDB = kv.OpenBolt
@@ -110,11 +114,17 @@ func Open(o Options) (*Store, Restored, error) {
 		shortHead:        minHeadInLog,
 		front:            logFront{logBytes: cmp.Or(o.LogBytes, defaultLogBytes), pins: make(map[*Pin]uint64)},
 	}
+	opened := false
+	defer func() {
+		if !opened { // also if a function in the options panics
+			s.release()
+		}
+	}()
 	restored, err := s.open(o)
 	if err != nil {
-		s.release()
 		return nil, Restored{}, openError(err, o.Dir)
 	}
+	opened = true
 	s.firstErr.onFirst = o.OnEnd // last, because OnEnd is not for the errors that Open returns
 	s.rememberFiles()
 	return s, restored, nil
@@ -137,6 +147,9 @@ func (s *Store) open(o Options) (Restored, error) {
 	}
 	// Before the journal and the log, whose replays write: a store that must not take part stays as it is (rule 10).
 	if err := s.identify(o); err != nil {
+		return Restored{}, err
+	}
+	if err := s.refuseMissingLog(); err != nil {
 		return Restored{}, err
 	}
 	// The log may still lack records that a shared journal could not read when it was opened.
@@ -191,6 +204,15 @@ func (s *Store) identify(o Options) (err error) {
 		return verdict.Err
 	}
 	return nil
+}
+
+// refuseMissingLog returns an error if the log has no file. Even that of a new store has one, and wal.Open would create the folder.
+func (s *Store) refuseMissingLog() error {
+	files, err := wal.Files(s.fs, s.logDir())
+	if err == nil && len(files) == 0 || isAbsent(err) {
+		return fmt.Errorf("%w: the log in %s is missing: if it has a volume of its own, mount that", ErrCorrupt, s.logDir())
+	}
+	return err
 }
 
 // restore reads the checkpoint and replays the log on top of it.

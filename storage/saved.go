@@ -3,7 +3,9 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -20,11 +22,14 @@ type Saved struct {
 // (package engine) replaced its front.
 var ErrImages = errors.New("the list is not whole")
 
-// OpenSaved opens the checkpoint of the store in o.Dir, whatever its identity; o.Want is ignored.
+// OpenSaved opens the checkpoint of the store in o.Dir, whatever its identity. o.Want counts only if
+// the file with the identity is missing: it must then be the whole identity that the database has.
 // It reads the parts of the log that the checkpoint refers to. With the default o.OpenDB, no process may use the store;
 // otherwise the error is ErrLocked.
 func OpenSaved(o Options) (*Saved, error) {
-	o.Want = Identity{Role: protocol.RoleServer, ID: 1}
+	if o.Want.Store == 0 {
+		o.Want = Identity{Role: protocol.RoleServer, ID: 1} // only for the check of the options
+	}
 	o, err := o.withDefaults()
 	if err != nil {
 		return nil, err
@@ -38,6 +43,9 @@ func OpenSaved(o Options) (*Saved, error) {
 
 func openSaved(o Options) (*Saved, error) {
 	id, err := readIdentityFile(o)
+	if errors.Is(err, ErrNotFormatted) && o.Want.Store != 0 {
+		id, err = o.Want, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +105,9 @@ func (s *Saved) reopenAfterDamage(damage error) error {
 // Covers returns the position in the log where replay starts.
 func (s *Saved) Covers() Position { return s.store.last.Covers }
 
+// FirstNeeded returns the first segment of the log that Open needs, for wal.Options.KeepFrom.
+func (s *Saved) FirstNeeded() uint64 { return s.store.front.firstNeeded(s.Covers()) }
+
 // LastReference returns the end of the last bytes in the log that the database refers to, for
 // wal.Options.Durable.
 func (s *Saved) LastReference() (Position, error) { return s.store.lastReference() }
@@ -122,6 +133,44 @@ func (s *Saved) Chunk(n uint64) ([]byte, error) {
 		err = fmt.Errorf("chunk %d of the store in %s: the head needs %d only", n, s.store.dir, s.ChunkCount())
 	}
 	return data, s.reopenAfterDamage(err)
+}
+
+// CombineChunk returns a damaged chunk of this store from the parts of it that are left in the logs of this store and
+// of others with the same list, or nil if these do not have all of it. A chunk can span many segments.
+func (s *Saved) CombineChunk(n uint64, others []*Saved) []byte {
+	own := s.chunkInLog(n)
+	size := 0
+	for _, r := range own.refs {
+		size += r.bytes
+	}
+	entries := make([]byte, size)
+	for _, from := range append(slices.Clip(others), s) {
+		at := 0
+		for _, r := range from.chunkInLog(n).refs {
+			if part, err := from.store.logReader().join(nil, InLog{refs: []ref{r}}); err == nil && at < size {
+				copy(entries[at:], part)
+			}
+			at += r.bytes
+		}
+	}
+	if size == 0 || crc.Of(entries) != own.Extend(0) { // so only the very bytes that this store had are returned
+		return nil
+	}
+	return slices.Concat(own.Before, entries, own.After)
+}
+
+// chunkInLog returns the references of a chunk, or none if it is not in the log or they cannot be read.
+func (s *Saved) chunkInLog(n uint64) (v InLog) {
+	err := s.store.view("read the references of a chunk", func(tx kv.Tx) (err error) {
+		if value, inLog, _ := unsealed(BucketChunks, NumberKey(n), tx.Get(BucketChunks, NumberKey(n))); inLog {
+			v, err = decodeInLog(slices.Clone(value))
+		}
+		return err
+	})
+	if s.reopenAfterDamage(err) != nil {
+		return InLog{}
+	}
+	return v
 }
 
 // Close closes the database.

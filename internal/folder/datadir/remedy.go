@@ -24,7 +24,7 @@ const (
 	NoStoreRemedy = "name the right folder, or start once with " + Init + " if the cluster is new; if the store is lost, " + Rebuild
 	// NoIdentityRemedy is the remedy for a store without its identity file. It does not suggest restoring
 	// the file, because the store could have forgotten votes and would vote again.
-	NoIdentityRemedy = "keep the folder, which 'paxos inspect store' can show, and " + Rebuild
+	NoIdentityRemedy = "keep the folder, which 'paxos inspect store' can show, and " + Rebuild + "; " + WithoutMajority
 	// UnfinishedRemedy is for such a folder that may never have had a store.
 	UnfinishedRemedy = "if its first start was interrupted, start it with " + Init + ", which refuses where anything is stored"
 )
