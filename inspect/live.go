@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -135,7 +136,7 @@ func (f *Folder) pin() (err error) {
 	if f.host, err = connectHost(f.ctx, f.dir); err == nil {
 		return nil
 	}
-	f.lockHolderID = lockHolder(f.path(storage.LockName))
+	f.lockHolderID = cmp.Or(lockHolder(f.path(storage.LockName)), lockHolder(f.dir)) // the file may have been deleted
 	switch {
 	case errors.Is(err, errNoResponse):
 		f.unreachable = "does not answer"

@@ -19,7 +19,7 @@ func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
 		if f.verdict.Interrupted() { // the files may be those of two stores
 			return f.verdict.Err
 		}
-		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.Running()})
+		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, Want: f.identity, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.Running()})
 		return err
 	})
 	if err = cmp.Or(f.Err(), err); err != nil {

@@ -127,6 +127,7 @@ func (v *verifier) log(s *State) {
 			v.sum.Bytes += file.Bytes
 		}
 	}
+	firstNeeded := v.firstNeeded(s)
 	err = v.Log(wal.Position{}, func(e *LogEntry) error {
 		switch e.Kind {
 		case wal.KindRecord:
@@ -142,7 +143,8 @@ func (v *verifier) log(s *State) {
 		}
 		if undecodable || e.Kind == wal.KindDamaged {
 			x := logFinding(e.File, e.At.Offset, e.Detail)
-			if x.Note = e.At.Less(s.Saved.Covers); x.Note { // it stays after a repair, until its segment is dropped
+			refused := e.Gap && e.At.Segment >= firstNeeded             // even if nothing refers to this segment
+			if x.Note = e.At.Less(s.Saved.Covers) && !refused; x.Note { // it stays after a repair, until its segment is dropped
 				x.Detail += "; before the checkpoint, so it matters only if a chunk or the head is reported, too"
 			}
 			v.report(x)
@@ -152,6 +154,16 @@ func (v *verifier) log(s *State) {
 	if err != nil && v.ctx.Err() == nil {
 		v.reportLog(err)
 	}
+}
+
+// firstNeeded returns the segment from which on a start needs every one.
+func (v *verifier) firstNeeded(s *State) uint64 {
+	if !s.HasSaved {
+		return 0
+	}
+	defer v.redirect(func(Finding) {})() // the check of the database reports its damage
+	first, _ := s.Saved.FirstNeeded(&pinnedTx{folder: v.Folder})
+	return first
 }
 
 // list compares the list's head with the state record.

@@ -23,6 +23,9 @@ func describeLog(p *Plan, l Log) (damaged bool) {
 		p.found("before the damage: %s", describeCounts(l.Before))
 		p.found("readable after the damage: %s", describeCounts(l.Behind))
 		return true
+	case l.Gap != nil:
+		p.found("log damaged before the checkpoint: %s: %s", l.Gap.File, l.Gap.Detail)
+		return true
 	case l.Report.Torn:
 		p.found("the last batch of the log is torn, as a crash leaves it, and the next start removes it")
 	case l.Report.Clean:
@@ -64,7 +67,7 @@ func Examine(f *Folder) (*Damaged, error) {
 		d.passed, err = s.damageBeforeCheckpoint()
 	}
 	// The damaged part of the log may hold chunks.
-	for n := s.Images().Kept; err == nil && len(d.passed) > 0 && n < s.ChunkCount(); n++ {
+	for n := s.Images().Kept; err == nil && (len(d.passed) > 0 || d.Log.Gap != nil) && n < s.ChunkCount(); n++ {
 		if _, err = s.Chunk(n); err != nil {
 			err = fmt.Errorf("list damaged: %w", err)
 		}
@@ -82,7 +85,7 @@ func (d *Damaged) Begin() *Plan {
 	p := &Plan{Title: "Cut the damaged log of " + id.String()}
 	p.found("%s", d.Store.About())
 	d.Store.reportVerdict(p)
-	if n := len(d.passed); n > 0 {
+	if n := len(d.passed); n > 0 && d.Log.Gap == nil {
 		p.found("the log before the checkpoint is damaged in %d place(s), first %s at offset %d: %s; "+
 			"this part is no longer needed, and later checkpoints remove it", n, d.passed[0].File, d.passed[0].At.Offset, d.passed[0].Detail)
 	}

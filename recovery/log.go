@@ -18,10 +18,15 @@ type Log struct {
 	// Damage is why storage.Open refuses the log, or why votes may be missing from it. If it is nil, whatever
 	// Open cuts according to Report is not known to have been acknowledged.
 	Damage *wal.CorruptError
+	// Gap, if there is no Damage, is a missing segment before the checkpoint for which Open refuses the log. No vote is lost with it.
+	Gap    *wal.CorruptError
 	Report wal.Report // what Open replays, up to the damage if there is any
 	Before Counts     // records that Open replays
 	Behind Counts     // readable records after the damage
 }
+
+// usable reports whether a store starts on this log, with all its votes.
+func (l Log) usable() bool { return l.Damage == nil && l.Gap == nil }
 
 // Counts are the numbers of records, by kind.
 type Counts struct {
@@ -53,11 +58,14 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	if l.Damage = s.noLog(); l.Damage != nil {
 		return l, nil // nothing else can be read
 	}
-	o := wal.Options{FS: vfs.OS{}, Dir: filepath.Join(s.dir, storage.LogName), LogID: uint64(s.Identity().Store), Durable: s.LastReference}
+	o := wal.Options{FS: vfs.OS{}, Dir: filepath.Join(s.dir, storage.LogName), LogID: uint64(s.Identity().Store), Durable: s.LastReference, KeepFrom: s.FirstNeeded()}
 	var err error
 	l.Report, err = wal.Check(o, s.Covers(), nil)
 	if err != nil && !errors.As(err, &l.Damage) {
 		return l, storage.Denied(err, s.dir)
+	}
+	if l.Damage != nil && l.Damage.File < wal.SegmentPath(o.Dir, s.Covers().Segment) { // the names sort like the numbers
+		l.Gap, l.Damage = l.Damage, nil
 	}
 	if l.Damage == nil && errors.Is(wal.CheckUnlinked(o.FS, o.Dir), wal.ErrLinked) {
 		end := l.Report.End

@@ -133,9 +133,15 @@ func (s Stopped) Close() error {
 	return s.Saved.Close()
 }
 
+// lacksIdentity reports whether only the database has the identity, so that a start refuses the store.
+func (s *Stopped) lacksIdentity() bool { return s.folder.Found() != "" }
+
 // reportVerdict adds to p why the store cannot take part, if its folder shows that.
 func (s *Stopped) reportVerdict(p *Plan) {
 	if !s.verdict.Fit() {
 		p.found("  it cannot be started: %v", s.verdict.Err)
+	}
+	if s.lacksIdentity() {
+		p.found("  it cannot be started: the file %q is missing", storage.IdentityName)
 	}
 }

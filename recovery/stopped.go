@@ -173,8 +173,8 @@ func (s *Stopped) Whole(ctx context.Context, p *Plan) error {
 		if damage == nil {
 			continue
 		}
-		if _, from := s.chunkFromCopy(n, damage); from != nil {
-			p.found("the list in %s is damaged: %v; the chunk is taken from %s, where it is intact", s.dir, s.locatedChunk(n, damage), from.dir)
+		if lent, from := s.chunkFromCopy(n, damage); lent != nil {
+			p.found("the list in %s is damaged: %v; the chunk is taken from %s", s.dir, s.locatedChunk(n, damage), from)
 			continue
 		}
 		return s.chunkDamage(n, damage)
@@ -182,22 +182,27 @@ func (s *Stopped) Whole(ctx context.Context, p *Plan) error {
 	return nil
 }
 
-// chunkFromCopy returns another survivor's copy of a damaged chunk. Chunk boundaries depend on the list
+// chunkFromCopy returns another survivor's copy of a damaged chunk, and its source for the plan. Chunk boundaries depend on the list
 // alone, so the chunks of one list are equal in all stores. intactCopies has only stores whose list was
 // compared with this one (Survivors.agree).
-func (s *Stopped) chunkFromCopy(n uint64, damage error) (data []byte, from *Stopped) {
+func (s *Stopped) chunkFromCopy(n uint64, damage error) (data []byte, from string) {
 	if !errors.Is(damage, storage.ErrCorrupt) || s.images.Newest.Index > 0 {
-		return nil, nil
+		return nil, ""
 	}
+	var damaged []*storage.Saved
 	for _, l := range s.intactCopies {
 		if n >= l.ChunkCount() || l.Images().Newest.Index > 0 {
 			continue
 		}
 		if data, err := l.checkedChunk(n); err == nil {
-			return data, l
+			return data, l.dir + ", where it is intact"
 		}
+		damaged = append(damaged, l.Saved)
 	}
-	return nil, nil
+	if len(damaged) == 0 {
+		return nil, ""
+	}
+	return s.CombineChunk(n, damaged), "its intact parts in all folders"
 }
 
 // chunkDamage adds to the error of a damaged chunk where it is and what the user can do.

@@ -194,7 +194,7 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 	if err := s.checkFounding(store, append(bindings, own)); err != nil {
 		return err
 	}
-	s.whole[store.Identity().ID] = l.Damage == nil && store.verdict.Fit()
+	s.whole[store.Identity().ID] = l.usable() && store.verdict.Fit() && !store.lacksIdentity()
 	p.found("%s", store.About())
 	store.reportVerdict(p)
 	if named := store.Images(); named.Newest.Index > 0 {
@@ -202,6 +202,9 @@ func (s *Survivors) read(p *Plan, store *Stopped) error {
 			number(named.Newest.Index), number(named.Kept*protocol.ChunkEntries))
 	}
 	p.found("  votes above the list: %d, up to instance %s; it is unknown which were decided", above, last)
+	if l.Gap != nil {
+		p.found("  it cannot be started: %s: %s", l.Gap.File, l.Gap.Detail)
+	}
 	if l.Damage != nil {
 		p.found("  log damaged: %s at offset %d: %s; all readable records are used", l.Damage.File, l.Damage.Offset, l.Damage.Detail)
 		p.lose("the votes of server %s in the damaged part of its log: they may have been acknowledged; "+

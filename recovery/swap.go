@@ -14,6 +14,7 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -29,15 +30,12 @@ type Folder struct {
 // Take locks a folder. A missing folder is created only when something is put into it. The error
 // wraps storage.ErrLocked if a process runs on the folder.
 func Take(dir string) (*Folder, error) {
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return nil, err
-	}
-	f := &Folder{dir: dir}
-	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+	f := &Folder{dir: system.Absolute(dir)}
+	if _, err := os.Stat(f.dir); errors.Is(err, fs.ErrNotExist) {
 		return f, nil
 	}
-	f.lock, err = rebuilds.Lock(dir)
+	var err error
+	f.lock, err = rebuilds.Lock(f.dir)
 	return f, err
 }
 

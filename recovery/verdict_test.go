@@ -14,7 +14,9 @@ import (
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
+	"paxos/protocol"
 	"paxos/server/listclient"
+	"paxos/storage"
 )
 
 func TestAllToolsAgreeThatAMarkedStoreCannotStart(t *testing.T) {
@@ -113,5 +115,89 @@ func TestAListThatHasDivergedLendsNoChunk(t *testing.T) {
 	rotChunk(t, best, 0)
 	if p, _ := found(t, true, best, diverged, sound); !strings.Contains(p.text(), "is taken from "+sound) {
 		t.Error(p.text())
+	}
+}
+
+// withUnusedSegment returns a stopped store whose chunk is in segment 1, and whose replay begins after segment 2.
+func withUnusedSegment(t *testing.T) (dir string, id storage.Identity) {
+	dir = t.TempDir()
+	s, _, err := open(dir, identity(2), true)
+	must(t, err)
+	state := newList()
+	commit := func(rec protocol.Record) {
+		var b storage.Batch
+		b.Add(rec)
+		must(t, s.Commit(&b))
+	}
+	for i := protocol.Instance(1); i <= 12; i++ {
+		v := vote(1, i)
+		commit(&protocol.Voted{Vote: v})
+		state.Apply(i, v.Value, &protocol.Effects{})
+	}
+	for s.Covered().Segment < 3 {
+		commit(&protocol.Voted{Vote: vote(1, 12)})
+	}
+	closed := state.TakeEntries()[0]
+	in := s.Find(closed.Entries)
+	in.Before, in.After = closed.FrameOf(in.Extend)
+	id = s.Identity()
+	must(t, s.Close(&storage.Checkpoint{Covers: s.Covered(), Applied: 12, Head: state.AppendHead(nil), ChunkCount: 1, Chunks: []storage.Chunk{{InLog: in}}}))
+	return dir, id
+}
+
+func TestAllToolsAgreeWithAStartAboutAMissingFile(t *testing.T) {
+	for name, starts := range map[string]bool{
+		"log/0000000000000001.wal": false, // has the chunk
+		"log/0000000000000002.wal": false, // has nothing of use
+		"log/0000000000000003.wal": false,
+		"log/0000000000000004.wal": true, // prepared
+		"log":                      false,
+		"identity":                 false,
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, id := withUnusedSegment(t)
+			must(t, os.Rename(filepath.Join(dir, name), filepath.Join(t.TempDir(), "gone")))
+			if damaged := verify(t, dir); (damaged == 0) != starts {
+				t.Errorf("verify has %d findings", damaged)
+			}
+			left := Survivors{Folders: []*Folder{take(t, dir)}}
+			must(t, left.Look(&Plan{}))
+			if there, _, err := left.StillThere(func(string) bool { return false }); err != nil || (len(there) > 0) != starts {
+				t.Errorf("new-cluster counts on %q: %v", there, err)
+			}
+			must(t, errors.Join(left.Close(), left.Folders[0].Close()))
+			s, _, err := open(dir, id, false)
+			if (err == nil) != starts {
+				t.Errorf("a start: %v", err)
+			}
+			if err == nil {
+				must(t, s.Close(nil))
+			}
+		})
+	}
+}
+
+func TestCutTailRepairsALogWithAGapBeforeTheCheckpoint(t *testing.T) {
+	dir, _ := withUnusedSegment(t)
+	must(t, os.Remove(filepath.Join(dir, "log/0000000000000002.wal")))
+	d, err := Examine(take(t, dir))
+	must(t, err)
+	defer d.Store.Close()
+	if p := d.Begin(); p.Idle || strings.Contains(p.text(), "no longer needed") {
+		t.Error(p.text())
+	}
+}
+
+func TestAFolderWhoseLockFileIsDeletedStaysInUse(t *testing.T) {
+	dir := t.TempDir()
+	s, _, err := open(dir, makeStore(t, dir, 2, 12), false)
+	must(t, err)
+	defer s.Close(nil)
+	must(t, os.Remove(filepath.Join(dir, datadir.Lock)))
+	if _, err := Take(dir); !errors.Is(err, storage.ErrLocked) {
+		t.Errorf("a repair: %v", err)
+	}
+	if _, err := rebuilds.LockReadOnly(dir); !errors.Is(err, storage.ErrLocked) {
+		t.Errorf("a repair that only reads it: %v", err)
 	}
 }

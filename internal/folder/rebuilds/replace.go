@@ -52,8 +52,8 @@ func Lock(dir string) (f *Folder, err error) {
 // LockReadOnly locks a data folder that cannot be written. Only Close may be called on the result.
 func LockReadOnly(dir string) (*Folder, error) {
 	file, err := os.Open(filepath.Join(dir, datadir.Lock))
-	if errors.Is(err, fs.ErrNotExist) { // a copy on which no process has run
-		return &Folder{dir: dir, Closer: io.NopCloser(nil)}, nil
+	if errors.Is(err, fs.ErrNotExist) { // it was deleted, or not copied; see vfs.OS.Lock
+		file, err = os.Open(dir)
 	}
 	if err != nil {
 		return nil, lockError(dir, err)

@@ -154,9 +154,9 @@ func lockStore(dir string) (*recovery.Folder, *recovery.Plan, error) {
 	return lockFolder(dir)
 }
 
-// lockSource is lockStore for a folder that may be read-only.
+// lockSource is lockStore for a folder that may be read-only, and whose store may have lost its identity file.
 func lockSource(dir string) (*recovery.Folder, *recovery.Plan, error) {
-	if err := checkHasStore(dir); err != nil {
+	if err := checkHasStore(dir); err != nil && !datadir.HasStore(dir) {
 		return nil, nil, err
 	}
 	return lockWith(recovery.TakeSource, dir)
