@@ -19,12 +19,14 @@ import (
 	"paxos/internal/sys/httpx/connections"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 )
 
 // Options configures a node. Dir and Self must be set, and Peers if there is more than one node.
 type Options struct {
 	// Dir is the folder of the node's store. It belongs permanently to this
 	// node: never copy it to another one, and never delete it to start afresh.
+	// A relative path keeps its meaning if the working directory changes later.
 	Dir string
 	// Self is the host:port at which the other nodes reach this one. The store of a member with another
 	// address is refused (ErrWrongStore), unless the member is alone or that address leads here, too. If Start
@@ -208,6 +210,7 @@ func (o *Options) complete() (config.Servers, error) {
 	if o.Timing, err = completeTiming(o.Timing); err != nil {
 		return nil, err
 	}
+	o.Dir = system.Anchor(o.Dir)
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
 	// These are copies: net/http modifies a configuration that the program shares with its server.

@@ -9,6 +9,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/sys/system"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/compare"
@@ -33,6 +34,9 @@ func open(o Options) (engine, error) {
 	o.environment = o.environment.withClockOf(o.Transport).withDefaults()
 	if err := o.checkVersions(); err != nil {
 		return engine{}, err
+	}
+	if o.onDisk() {
+		o.DataDir = system.Anchor(o.DataDir)
 	}
 	if o.Self.Role == protocol.RoleServer {
 		o.Budgets.Queue = cmp.Or(o.Budgets.Queue, serverQueueBytes)

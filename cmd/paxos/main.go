@@ -22,6 +22,7 @@ import (
 	"paxos/inspect"
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/torture"
+	"paxos/internal/sys/system"
 	"paxos/server"
 	"paxos/sim"
 )
@@ -53,6 +54,7 @@ func (a app) main() {
 // run runs the program and returns its exit code. Answers to questions come from in. A file
 // named "-" is the standard input of the process, which has only one reader (package input).
 func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
+	system.KeepRelativePaths()
 	root := a.newRoot()
 	root.SetArgs(append([]string{}, servers.NegativeValue(args)...)) // for nil, cobra reads os.Args
 	root.SetIn(in)
