@@ -1,0 +1,346 @@
+//go:build integration
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/needs"
+	"paxos/server/listclient"
+	"paxos/server/value"
+	"paxos/storage"
+	"paxos/vfs"
+	"paxos/wal"
+)
+
+// housekeeping is three servers whose stores have every kind of file: old segments, of which each chunk
+// needs several, a prepared one, and a spare. Each case begins with a copy of these stores.
+type housekeeping struct {
+	serving
+	saved string   // has the copies
+	file  string   // names the servers that run
+	want  []string // the acknowledged values that are not trimmed, in no order
+}
+
+const (
+	keptFrom, keptUpTo = 1100, 3100
+	keptValueBytes     = 6000
+)
+
+func keptValue(n int) string { return fmt.Sprintf("%0*d", keptValueBytes, n) }
+
+func newHousekeeping(t *testing.T) *housekeeping {
+	h := &housekeeping{serving: serve(t, servers.Options{}), saved: t.TempDir()}
+	h.ctx, h.file = t.Context(), h.File()
+	h.appendKept(0, keptFrom)
+	h.appendKept(keptFrom, keptUpTo)
+	h.paxos("trim", h.File(), "--before", fmt.Sprint(keptFrom), "--yes")
+	for i := 1; i <= 3; i++ {
+		h.until("the trim to leave a spare", func() bool {
+			spares, _ := filepath.Glob(filepath.Join(h.DataDir(i), storage.LogName, "*.spare"))
+			return len(spares) > 0
+		})
+	}
+	h.stopAll()
+	for i := 1; i <= 3; i++ {
+		ok(t, os.CopyFS(filepath.Join(h.saved, fmt.Sprint(i)), os.DirFS(h.DataDir(i))))
+	}
+	return h
+}
+
+// reset returns the cluster for one case, with its servers stopped.
+func (h housekeeping) reset(t *testing.T) *housekeeping {
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	h.t, h.ctx, h.want = t, ctx, slices.Clone(h.want)
+	t.Cleanup(func() {
+		cancel()
+		for i := 1; i <= 3; i++ {
+			h.Process(i).ExpectExit()
+			h.Process(i).Kill()
+		}
+	})
+	for i := 1; i <= 3; i++ {
+		ok(t, os.RemoveAll(h.DataDir(i)))
+		ok(t, os.CopyFS(h.DataDir(i), os.DirFS(filepath.Join(h.saved, fmt.Sprint(i)))))
+		ok(t, os.Truncate(h.LogPath(i), 0))
+	}
+	return &h
+}
+
+// files returns the names of all that the stopped stores have, and of the socket of a running one.
+func (h *housekeeping) files() []string {
+	names := []string{storage.SocketName}
+	for i := 1; i <= 3; i++ {
+		ok(h.t, fs.WalkDir(os.DirFS(h.DataDir(i)), ".", func(name string, _ fs.DirEntry, err error) error {
+			names = append(names, name)
+			return err
+		}))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)[1:] // without the folder itself
+}
+
+// appendKept appends values until a majority has exited, and records the acknowledged ones.
+func (h *housekeeping) appendKept(from, to int) {
+	c, err := listclient.New(listclient.Config{Servers: h.Addresses()})
+	ok(h.t, err)
+	defer c.Close()
+	ctx, cancel := context.WithCancel(h.ctx)
+	defer cancel()
+	var callers sync.WaitGroup
+	var mu sync.Mutex
+	const count = 50
+	left := count
+	for caller := range count {
+		callers.Go(func() {
+			for n := from + caller; n < to && ctx.Err() == nil; n += count {
+				_, err := c.Append(ctx, value.String(keptValue(n)))
+				mu.Lock()
+				if err == nil && n >= keptFrom {
+					h.want = append(h.want, keptValue(n))
+				}
+				mu.Unlock()
+			}
+			mu.Lock()
+			left--
+			mu.Unlock()
+		})
+	}
+	waitOutput(h.t, "the load to end", func() bool {
+		mu.Lock()
+		defer mu.Unlock()
+		return left == 0 || len(h.exited()) > 1
+	})
+	cancel()
+	callers.Wait()
+}
+
+// exited returns the servers that have exited, which is no error here.
+func (h *housekeeping) exited() []int {
+	numbers := slices.DeleteFunc([]int{1, 2, 3}, h.Running)
+	for _, i := range numbers {
+		h.Process(i).ExpectExit()
+	}
+	return numbers
+}
+
+// start starts servers without --init, and waits until each has opened its store or exited.
+func (h *housekeeping) start(numbers ...int) {
+	for _, i := range numbers {
+		ok(h.t, os.Truncate(h.LogPath(i), 0))
+		spec := h.Spec(i)
+		spec.Init = nil
+		_, err := h.Set.Start(spec)
+		ok(h.t, err)
+	}
+	for _, i := range numbers {
+		waitOutput(h.t, "a server to answer or exit", func() bool {
+			_, err := h.Status(h.ctx, i)
+			return err == nil || !h.Running(i)
+		})
+	}
+}
+
+func (h *housekeeping) stopAll() {
+	for i := 1; i <= 3; i++ {
+		_ = h.Process(i).Stop() // it may have ended because of the deletion
+		h.Process(i).ExpectExit()
+	}
+}
+
+// restart starts all servers, and returns those that refuse their stores. The tools must have refused the same ones.
+func (h *housekeeping) restart() (refused []int) {
+	h.stopAll()
+	var byVerify, byRepair []int
+	for i := 1; i <= 3; i++ {
+		if code, _, _ := inspected(h.t, "verify", h.DataDir(i)); code != cli.ExitOK {
+			byVerify = append(byVerify, i)
+		}
+		if code, out, _ := call(h.t, "", "repair", "cut-tail", h.DataDir(i), "--dry-run"); code != cli.ExitOK || strings.HasPrefix(out, "Cut ") {
+			byRepair = append(byRepair, i)
+		}
+	}
+	h.start(1, 2, 3)
+	refused = h.exited()
+	if !slices.Equal(byVerify, refused) || !slices.Equal(byRepair, refused) {
+		h.t.Errorf("a start refuses %v, verify %v, and cut-tail %v", refused, byVerify, byRepair)
+	}
+	return refused
+}
+
+// followRemedy does what the refused servers advise, and reports whether servers run afterwards.
+func (h *housekeeping) followRemedy(refused []int) bool {
+	for _, i := range refused {
+		if log := h.log(i); !strings.Contains(log, "paxos repair rebuild") || !strings.Contains(log, "paxos repair new-cluster") || strings.Contains(log, "fix the disk") {
+			h.t.Errorf("server %d has logged: %s", i, log)
+		}
+	}
+	switch len(refused) {
+	case 0:
+		return true
+	case 1:
+		h.paxos("repair", "rebuild", h.DataDir(refused[0]), "--cluster", h.File(), "--node", h.Address(refused[0]), "--yes")
+		h.start(refused[0])
+		return true
+	}
+	h.stopAll()
+	folders := []string{h.DataDir(1), h.DataDir(2), h.DataDir(3)}
+	for {
+		code, stdout, stderr := call(h.t, "", slices.Concat([]string{"repair", "new-cluster", "--node", h.Address(1), "--yes", "--i-accept-data-loss"}, folders)...)
+		named := slices.IndexFunc(folders, func(dir string) bool {
+			return code == cli.ExitOK && strings.Contains(stdout, "install it in "+dir) || code != cli.ExitOK && strings.Contains(stderr, dir)
+		})
+		switch {
+		case code == cli.ExitOK:
+			h.file = h.naming(1)
+			program(h.t, h.t.TempDir(), "server", "--cluster", h.file, "--node", h.Address(1), "--data-dir", folders[named], "--reserve", "0")
+			return true
+		case strings.Contains(stderr, "leave this folder out"):
+			folders = slices.Delete(folders, named, named+1)
+		case code == cli.ExitCorrupt:
+			return false
+		default:
+			h.t.Fatalf("new-cluster: exit code %d: %s", code, stderr)
+		}
+	}
+}
+
+// lacking returns how many acknowledged values a server does not have.
+func (h *housekeeping) lacking(server int) (n int) {
+	has := map[string]bool{}
+	for line := range strings.FieldsSeq(h.paxos("list", h.file, "--format", "text", "--server", fmt.Sprint(server))) {
+		has[line] = true
+	}
+	for _, v := range h.want {
+		if !has[v] {
+			n++
+		}
+	}
+	return n
+}
+
+// deleteAndRecover deletes a file of some servers, continues the load, restarts all and follows their advice.
+func (h *housekeeping) deleteAndRecover(running bool, files map[int]string) (refused []int, recovered bool) {
+	if running {
+		h.start(1, 2, 3)
+		h.led()
+	}
+	for i, name := range files {
+		ok(h.t, os.RemoveAll(filepath.Join(h.DataDir(i), name)))
+	}
+	if !running {
+		h.start(1, 2, 3)
+	}
+	h.appendKept(keptUpTo, keptUpTo+1500) // through two segments
+	for i := range files {
+		if log := h.log(i); strings.Contains(log, "fix the disk") {
+			h.t.Errorf("server %d has logged: %s", i, log)
+		}
+	}
+	refused = h.restart()
+	return refused, h.followRemedy(refused) && h.lacking(1) == 0
+}
+
+// hasValues reports whether a file in a saved store may have the only copy of a value, or of its place.
+func (h *housekeeping) hasValues(name string) bool {
+	for i := 1; i <= 3; i++ {
+		log := filepath.Join(h.saved, fmt.Sprint(i), storage.LogName)
+		found := name == storage.DatabaseName || name == storage.LogName
+		ok(h.t, wal.Inspect(wal.Options{FS: vfs.OS{}, Dir: log}, wal.Position{}, func(f wal.Found) error {
+			found = found || f.Kind == wal.KindRecord && name == wal.SegmentPath(storage.LogName, f.At.Segment)
+			return nil
+		}))
+		if found {
+			return true
+		}
+	}
+	return false
+}
+
+func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
+	needs.LongRun(t)
+	for _, running := range []bool{true, false} {
+		for _, members := range [][]int{{1}, {1, 2}, {1, 2, 3}} {
+			t.Run(fmt.Sprintf("running %v on %d", running, len(members)), func(t *testing.T) {
+				t.Parallel()
+				all := newHousekeeping(t)
+				for _, name := range all.files() {
+					needed := all.hasValues(name)
+					if len(members) == 2 && !needed { // the other two cases show that it is harmless
+						continue
+					}
+					t.Run(name, func(t *testing.T) {
+						h := all.reset(t)
+						files := map[int]string{}
+						for _, i := range members {
+							files[i] = name
+						}
+						refused, recovered := h.deleteAndRecover(running, files)
+						switch {
+						case !needed && name != storage.IdentityName && len(refused) > 0:
+							t.Errorf("servers %v do not start without it", refused)
+						case needed && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
+						case !recovered:
+							t.Errorf("values are lost after servers %v were refused", refused)
+						}
+					})
+				}
+			})
+		}
+	}
+}
+
+// oldSegments returns the names of the segments that all servers have, the oldest first.
+func (h *housekeeping) oldSegments() []string {
+	return slices.DeleteFunc(h.files(), func(name string) bool {
+		return filepath.Ext(name) != ".wal" || slices.ContainsFunc([]int{1, 2, 3}, func(i int) bool {
+			_, err := os.Stat(filepath.Join(h.DataDir(i), name))
+			return err != nil
+		})
+	})
+}
+
+// The segments are neighbors, so one chunk is damaged in all stores.
+func TestServersThatEachLackAnotherSegmentGetAllValuesBack(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	h := newHousekeeping(t).reset(t)
+	old := h.oldSegments()
+	if refused, recovered := h.deleteAndRecover(false, map[int]string{1: old[0], 2: old[1], 3: old[2]}); len(refused) != 3 || !recovered {
+		t.Errorf("refused: %v; recovered: %v", refused, recovered)
+	}
+}
+
+func TestAServerThatHasHealedADeletedSegmentStartsAgain(t *testing.T) {
+	needs.LongRun(t)
+	t.Parallel()
+	all := newHousekeeping(t)
+	old := all.oldSegments()
+	for _, name := range []string{old[0], old[2]} {
+		t.Run(name, func(t *testing.T) {
+			h := all.reset(t)
+			h.start(2, 3)
+			ok(t, h.Start(1, "--scrub-interval", "10ms"))
+			h.until("server 1 to be ready", func() bool { return h.Ready(h.ctx, 1) })
+			ok(t, os.Remove(filepath.Join(h.DataDir(1), name)))
+			h.untilIntegrity(1, "to heal", func(i listclient.Integrity) bool { return i.Repairs > 0 && i.Damaged == 0 })
+			h.until("its store to be whole", func() bool {
+				code, _, _ := inspected(t, "verify", h.DataDir(1))
+				return code == cli.ExitOK
+			})
+			if refused := h.restart(); len(refused) > 0 || h.lacking(1) > 0 {
+				t.Errorf("refused: %v", refused)
+			}
+		})
+	}
+}
