@@ -175,7 +175,7 @@ func (f *Folder) install(aside string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !diskread.IsBadBlock(err) {
 		return err
 	}
-	return f.moveParts(datadir.Staged, "", datadir.Parts())
+	return f.moveParts(datadir.Staged, "", datadir.Parts(), f.move)
 }
 
 // vacate moves parts of the old store to a subfolder.
@@ -183,10 +183,10 @@ func (f *Folder) vacate(to string, parts []string) error {
 	if err := f.remove(datadir.Reserved); err != nil { // the next store must not take this id
 		return err
 	}
-	if err := f.change("make", to, func(string) error { return datadir.MakeSubfolder(f.dir, to) }); err != nil {
+	if err := f.makeFolder(to); err != nil {
 		return err
 	}
-	return f.moveParts("", to, parts)
+	return f.moveParts("", to, parts, f.moveOld)
 }
 
 // undo puts a half-moved store back.
@@ -199,12 +199,20 @@ func (f *Folder) undo() error {
 	if err := cmp.Or(movedErr, placeErr); err != nil {
 		return err
 	}
+	// An interrupted moveEntries leaves a log in both places. The database leaves before
+	// the log, so it must return after it: otherwise a crash here would look like two stores.
+	if moved[datadir.Log] && inPlace[datadir.Log] && !inPlace[datadir.Database] {
+		if err := f.moveEntries(filepath.Join(datadir.Moving, datadir.Log), datadir.Log); err != nil {
+			return err
+		}
+		return f.undo()
+	}
 	for part := range moved {
 		if moved[part] && inPlace[part] { // an operator has put another store there
 			return f.move(datadir.Moving, BeforeName(time.Now()))
 		}
 	}
-	if err := f.moveParts(datadir.Moving, "", datadir.Parts()); err != nil {
+	if err := f.moveParts(datadir.Moving, "", datadir.Parts(), f.move); err != nil {
 		return err
 	}
 	return os.Remove(f.path(datadir.Moving))
@@ -221,14 +229,52 @@ func (f *Folder) partsIn(subfolder string) (found map[string]bool, err error) {
 }
 
 // moveParts moves those of the parts that exist from one subfolder to another.
-func (f *Folder) moveParts(from, to string, parts []string) error {
+func (f *Folder) moveParts(from, to string, parts []string, move func(from, to string) error) error {
 	found, err := f.partsIn(from)
 	for _, part := range parts {
 		if err == nil && found[part] {
-			err = f.move(filepath.Join(from, part), filepath.Join(to, part))
+			err = move(filepath.Join(from, part), filepath.Join(to, part))
 		}
 	}
 	return err
+}
+
+// moveOld is move for the old store. An overlay file system renames the files of its lower layers, but not their folders.
+// The new store must not move this way, because install would take a half of its log for the old one.
+func (f *Folder) moveOld(from, to string) error {
+	err := f.move(from, to)
+	if !errors.Is(err, syscall.EXDEV) && !errors.Is(err, fs.ErrExist) { // the target exists after an interrupted moveEntries
+		return err
+	}
+	if info, statErr := os.Lstat(f.path(from)); statErr != nil || !info.IsDir() {
+		return err
+	}
+	return f.moveEntries(from, to)
+}
+
+// moveEntries moves a folder entry by entry. It continues an earlier call in either direction, and overwrites no file.
+func (f *Folder) moveEntries(from, to string) error {
+	names, err := vfs.OS{}.List(f.path(from))
+	if err != nil {
+		return err
+	}
+	if err := f.makeFolder(to); err != nil {
+		return err
+	}
+	for _, name := range names {
+		source, target := filepath.Join(from, name), filepath.Join(to, name)
+		if info, err := os.Lstat(f.path(target)); err == nil && !info.IsDir() {
+			return fmt.Errorf("%s and %s both exist: move the folder of one of them away", f.path(source), f.path(target))
+		}
+		if err := f.moveOld(source, target); err != nil {
+			return err
+		}
+	}
+	// An earlier call may have been killed between its last rename and the sync.
+	if err := f.change("sync", to, vfs.OS{}.SyncDir); err != nil {
+		return err
+	}
+	return f.change("remove", from, func(path string) error { return cmp.Or(os.Remove(path), vfs.OS{}.SyncDir(filepath.Dir(path))) })
 }
 
 func (f *Folder) move(from, to string) error {
@@ -241,6 +287,10 @@ func rename(from, to string) error {
 		return err
 	}
 	return errors.Join(vfs.OS{}.SyncDir(filepath.Dir(to)), vfs.OS{}.SyncDir(filepath.Dir(from)))
+}
+
+func (f *Folder) makeFolder(name string) error {
+	return f.change("make", name, func(string) error { return datadir.MakeSubfolder(f.dir, name) })
 }
 
 func (f *Folder) write(name string, data []byte) error {
