@@ -111,7 +111,7 @@ type rebuildPlan struct {
 // plan makes all checks that precede a change of the members.
 func (r *rebuilder) plan(ctx context.Context, rescue *discovery.Rescue, cause error) (p rebuildPlan, err error) {
 	o := r.options
-	if err := rebuilds.CheckLimit(o.Dir, time.Now()); err != nil {
+	if err := cmp.Or(rebuilds.CheckLimit(o.Dir, time.Now()), rebuilds.CheckMovable(o.Dir)); err != nil {
 		return p, discovery.Refuse("%w", err)
 	}
 	if !r.engine.hasJoined() { // otherwise open has checked it. A new store would not know of the refusal

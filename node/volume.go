@@ -40,7 +40,7 @@ func (o *Options) onDisk() bool {
 }
 
 // warnIfLogIsElsewhere logs a warning if the folder of the log is a link to another volume, or a mount point.
-// Free space is measured only in the data folder, and a rebuild renames the log, which fails for a mount point.
+// Free space is measured only in the data folder, and a rebuild needs a plain folder; see rebuilds.CheckMovable.
 func (o *Options) warnIfLogIsElsewhere() {
 	if !o.onDisk() {
 		return
@@ -51,7 +51,7 @@ func (o *Options) warnIfLogIsElsewhere() {
 	if folderErr != nil || logErr != nil || system.SameVolume(folder, log) {
 		return
 	}
-	o.Log.Warn("the log is on another volume than the data folder; the reserve does not cover it, and a rebuild can get stuck", "dir", logDir,
+	o.Log.Warn("the log is on another volume than the data folder; the reserve does not cover it, and a rebuild is refused", "dir", logDir,
 		"remedy", "stop the process, and replace this link or mount point with a plain folder that has the same files")
 }
 

@@ -142,10 +142,13 @@ func (f *Folder) Holds() (names []string, err error) {
 	return names, err
 }
 
-// planInstall adds to p what Swap does with the folder.
+// planInstall adds to p what Swap does with the folder, or returns why Swap could not finish.
 func (f *Folder) planInstall(p *Plan) error {
 	if f.unwritable != nil {
 		return f.unwritable
+	}
+	if err := rebuilds.CheckMovable(f.dir); err != nil {
+		return err
 	}
 	names, err := f.Holds()
 	if err != nil {
@@ -182,6 +185,9 @@ func FinishPlan(f *Folder) (*Plan, error) {
 		p.Title += ": " + earlier.Title
 	}
 	if datadir.Judge(vfs.OS{}, f.dir, 0).State == datadir.Repairing {
+		if err := rebuilds.CheckMovable(f.dir); err != nil { // release 0.7 began a repair without this check
+			return nil, err
+		}
 		p.found("the new store is complete, but not installed")
 		p.step("install it; the previous contents are kept in the subfolder %s", plan.Aside)
 	} else {

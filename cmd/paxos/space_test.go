@@ -40,7 +40,7 @@ func TestALogOnAnotherVolumeGetsAWarningUntilItIsMovedBack(t *testing.T) {
 	}{
 		{"a link within the volume", `mv log ../log && ln -s ../log log`, 0},
 		{"a link to another volume", `mv ../log "$1" && ln -sfn "$1/log" log`, 1},
-		{"the remedy in troubleshooting.md", `cp -aL log log.copy && sync -f log.copy && rm log && mv log.copy log`, 1},
+		{"the remedy in troubleshooting.md", `cp -aLT log log.copy && sync -f log.copy && rm log && mv -T log.copy log`, 1},
 	} {
 		ok(t, s.Process(1).Stop())
 		script := exec.Command("sh", "-c", step.script, "sh", volume)

@@ -20,18 +20,18 @@ var ErrNoRoom = errors.New("no space for a new store")
 
 // CheckWritable returns an error unless a folder can take a new store, apart from its size.
 func CheckWritable(dir string) error {
-	if err := checkFinished(dir); err != nil {
+	if err := checkReplaceable(dir); err != nil {
 		return err
 	}
 	probe := filepath.Join(dir, datadir.Rebuilds, "probe") // a dead disk must not change the members at each restart
 	return cmp.Or(Expect(dir), vfs.Replace(vfs.OS{}, probe, make([]byte, vfs.BlockBytes)), os.Remove(probe))
 }
 
-func checkFinished(dir string) error {
+func checkReplaceable(dir string) error {
 	if verdict := datadir.Judge(vfs.OS{}, dir, 0); verdict.Interrupted() {
 		return verdict.Err
 	}
-	return nil
+	return CheckMovable(dir)
 }
 
 // CheckRoom returns ErrNoRoom if that many more bytes would cut into the reserve. Not every system reports its free space.

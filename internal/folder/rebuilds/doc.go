@@ -1,5 +1,6 @@
 // Package rebuilds replaces the store in a data folder, for an operator's repair and for an automatic
-// rebuild alike: [Check] comes before the members change, and [Folder.Replace] after it. It keeps this history:
+// rebuild alike: [CheckMovable], [CheckRoom] and [CheckWritable] come before the members change,
+// and [Folder.Replace] after it. It keeps this history:
 //
 //	rebuilds/TIME/          one for each rebuild
 //	rebuilds/TIME/CLUSTER/  the old store was of that cluster; it is here, if it may be deleted

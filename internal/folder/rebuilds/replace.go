@@ -81,7 +81,7 @@ type Replacement struct {
 
 // Replace replaces the store, and returns r.Aside, or "" if there was nothing to put there.
 func (f *Folder) Replace(r Replacement) (aside string, err error) {
-	if err := checkFinished(f.dir); err != nil {
+	if err := checkReplaceable(f.dir); err != nil {
 		return "", err
 	}
 	if err := f.remove(datadir.Repair); err != nil {

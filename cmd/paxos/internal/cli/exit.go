@@ -16,6 +16,7 @@ import (
 	"paxos/acceptor"
 	"paxos/cmd/paxos/internal/lines"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/system"
 	"paxos/node"
 	"paxos/recovery/backup"
@@ -147,7 +148,7 @@ func StoreExitCode(err error) int {
 		return ExitCorrupt
 	case errors.Is(err, storage.ErrNotFormatted), errors.Is(err, storage.ErrForeign), errors.Is(err, storage.ErrLocked), errors.Is(err, acceptor.ErrStoreMismatch):
 		return ExitRefused
-	case errors.Is(err, fs.ErrPermission) && errors.As(err, new(*fs.PathError)): // neither the disk nor the store is damaged
+	case errors.Is(err, rebuilds.ErrUnmovable), errors.Is(err, fs.ErrPermission) && errors.As(err, new(*fs.PathError)): // neither the disk nor the store is damaged
 		return ExitRefused
 	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE): // not a disk error
 		return ExitFailed

@@ -18,6 +18,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
@@ -141,7 +142,7 @@ func lockWith(take func(dir string) (*recovery.Folder, error), dir string) (fold
 		unfinished, err = recovery.FinishPlan(folder)
 	}
 	if err != nil {
-		return nil, nil, errors.Join(err, folder.Close())
+		return nil, nil, cli.RecoveryFailure(errors.Join(err, folder.Close()))
 	}
 	return folder, unfinished, nil
 }
@@ -221,7 +222,7 @@ func (a *joinFlags) plan(ctx context.Context, f *cli.ListFlags, p *recovery.Plan
 	}
 	if a.cluster == "" {
 		if dryRun {
-			if err := s.source.Whole(ctx, p); err != nil {
+			if err := cmp.Or(s.source.Whole(ctx, p), rebuilds.CheckMovable(s.dir)); err != nil {
 				return cli.RecoveryFailure(err)
 			}
 			p.Steps = append(p.Steps, "with --cluster FILE: remove this server from the cluster, add it under a new number, and create a new store")
