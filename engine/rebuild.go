@@ -59,7 +59,7 @@ type rebuilder struct {
 	engine   *Engine
 	options  *Options
 	first    config.Servers
-	claims   *rebuilds.Claims   // shared by the groups of a Host; nil without Options.AutoRebuild
+	claim    *rebuilds.Claim    // counts for the other groups of a Host; nil without Options.AutoRebuild
 	sources  []discovery.Source // the peer that has helped with each rebuild of this start; final once the node runs
 	remindAt time.Time
 }
@@ -157,7 +157,7 @@ func (r *rebuilder) renew(ctx context.Context, cause error) (p rebuildPlan, err 
 	dir := r.options.Dir
 	defer func() {
 		if err != nil {
-			r.claims.Release(dir)
+			r.claim.Release()
 		}
 	}()
 	rescue := r.rescue()

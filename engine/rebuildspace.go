@@ -24,7 +24,7 @@ func (r *rebuilder) reserve() rebuilds.Reserve {
 
 // claimRoom returns a refusal unless the folder can grow by that many bytes, beside the other rebuilds of its Host.
 func (r *rebuilder) claimRoom(bytes int64) error {
-	if err := r.claims.Claim(r.options.Dir, bytes, r.reserve()); err != nil {
+	if err := r.claim.Set(bytes, r.reserve()); err != nil {
 		return discovery.Refuse("%w", err)
 	}
 	return nil

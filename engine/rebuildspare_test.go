@@ -192,11 +192,12 @@ func TestAGroupLeavesRoomForTheOtherRebuildsOfItsHost(t *testing.T) {
 		dir := nodes[2].Engine.options.Dir
 		must(t, errors.Join(nodes[2].Stop(), os.RemoveAll(dir)))
 		volumeOf(dir).Resize(size)
-		must(t, h.claims.Claim(dir+"2", size/2, rebuilds.Reserve{}))
+		other := h.claims.New(dir + "2")
+		must(t, other.Set(size/2, rebuilds.Reserve{}))
 		if _, err := h.Start(patient(t), "g", &registers{}, o); !errors.Is(err, rebuilds.ErrNoRoom) {
 			t.Fatal(err)
 		}
-		h.claims.Release(dir + "2")
+		other.Release()
 		_, err := h.Start(patient(t), "g", &registers{}, o)
 		must(t, err)
 	})

@@ -26,7 +26,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 	e := r.engine
 	marked := r.verdict().State == datadir.Failed
 	copying := r.rebuilt() || rebuilds.HasSpares(r.options.Dir)
-	defer r.claims.Release(r.options.Dir)
+	defer r.claim.Release()
 	for rest := watchEvery; pause(ctx, rest); {
 		began := time.Now()
 		least := watchEvery
@@ -38,7 +38,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 				return // a removal is an operator's decision
 			}
 		case copying && r.caughtUp(ctx, &st):
-			r.claims.Release(r.options.Dir)
+			r.claim.Release()
 			copying = !r.release(ctx)
 		case copying:
 			r.relieve(ctx)

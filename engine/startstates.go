@@ -59,8 +59,8 @@ func (e *Engine) openRepaired(ctx context.Context, first config.Servers) (err er
 	for state := puttingBack; state != finished; {
 		state, err = s.step(ctx, state)
 	}
-	if err != nil && s.claims != nil { // after a success, watch releases the claim
-		s.claims.Release(e.options.Dir)
+	if err != nil && s.claim != nil { // after a success, watch releases the claim
+		s.claim.Release()
 	}
 	return err
 }
@@ -119,9 +119,11 @@ func (s *starter) putBack() (startState, error) {
 		return openingOnce, nil
 	}
 	s.engine.rebuilder = s.rebuilder
-	if s.claims = new(rebuilds.Claims); o.host != nil {
-		s.claims = &o.host.claims
+	claims := new(rebuilds.Claims)
+	if o.host != nil {
+		claims = &o.host.claims
 	}
+	s.claim = claims.New(o.Dir)
 	return askingPeers, nil
 }
 

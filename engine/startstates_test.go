@@ -375,7 +375,7 @@ func TestAFailedStartGivesUpItsClaimToSpace(t *testing.T) {
 		wantError(t, err, context.Canceled)
 		volumeOf(h.options.Dir).LeaveFree(1)
 		defer volumeOf(h.options.Dir).Occupy(0)
-		must(t, h.claims.Claim(filepath.Join(h.options.Dir, "other"), 1, rebuilds.Reserve{}))
+		must(t, h.claims.New(filepath.Join(h.options.Dir, "other")).Set(1, rebuilds.Reserve{}))
 	})
 }
 

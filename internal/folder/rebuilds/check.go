@@ -49,33 +49,43 @@ func CheckRoom(dir string, bytes int64, reserve Reserve) error {
 // Claims keeps the rebuilds on one volume from counting on the same free space.
 type Claims struct {
 	mu    sync.Mutex
-	sizes map[string]int64 // to which each folder will grow
+	sizes map[*Claim]int64 // to which the folder of each will grow
 }
 
-// Claim is CheckRoom beside what the other folders have yet to write. It replaces the folder's earlier claim.
-func (c *Claims) Claim(dir string, bytes int64, reserve Reserve) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.sizes, dir)
+// Claim is the space that one start needs for its folder. Another start on that folder cannot change or release it.
+type Claim struct {
+	all *Claims
+	dir string
+}
+
+// New returns an empty Claim for a folder.
+func (c *Claims) New(dir string) *Claim { return &Claim{all: c, dir: dir} }
+
+// Set is CheckRoom beside what the other claims have yet to write. It replaces the earlier size.
+func (c *Claim) Set(bytes int64, reserve Reserve) error {
+	all := c.all
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	delete(all.sizes, c)
 	need := bytes
-	for other, size := range c.sizes {
-		need += max(size-diskBytes(other), 0)
+	for other, size := range all.sizes {
+		need += max(size-diskBytes(other.dir), 0)
 	}
-	if err := CheckRoom(dir, need, reserve); err != nil {
+	if err := CheckRoom(c.dir, need, reserve); err != nil {
 		return err
 	}
-	if c.sizes == nil {
-		c.sizes = map[string]int64{}
+	if all.sizes == nil {
+		all.sizes = map[*Claim]int64{}
 	}
-	c.sizes[dir] = diskBytes(dir) + bytes
+	all.sizes[c] = diskBytes(c.dir) + bytes
 	return nil
 }
 
-// Release ends the claim of a folder.
-func (c *Claims) Release(dir string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.sizes, dir)
+// Release empties the claim.
+func (c *Claim) Release() {
+	c.all.mu.Lock()
+	defer c.all.mu.Unlock()
+	delete(c.all.sizes, c)
 }
 
 // Reserve is the space that a server keeps free; see node.Options.ReserveBytes and ReservePercent.
