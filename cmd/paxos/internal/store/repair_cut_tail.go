@@ -76,7 +76,7 @@ func (f *cutTailFlags) run(cmd *cobra.Command, args []string) error {
 	p = damaged.Begin()
 	if !p.Idle {
 		identity := damaged.Store.Identity()
-		err = f.joinFlags.plan(cmd.Context(), &f.ListFlags, p, repairTarget{folder: folder, old: &identity, source: damaged.Store}, f.dryRun)
+		err = f.joinFlags.plan(cmd.Context(), &f.ListFlags, p, repairTarget{folder: folder, old: &identity, source: damaged.Store, dir: args[0]}, f.dryRun)
 		if err != nil {
 			return errors.Join(cli.PrintReport(cmd, f.json, p), err)
 		}
