@@ -239,7 +239,7 @@ func TestOnlyALastingBadBlockCostsTheStore(t *testing.T) {
 	}))
 	t.Run("the context ends first", simulated(func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		baddisk.Hide(t, n.path(storage.IdentityName))
+		volumeOf(n.options.Dir).Spoil(n.path(storage.IdentityName))
 		ctx, cancel := context.WithTimeout(patient(t), badBlockPatience/2)
 		defer cancel()
 		_, err := Start(ctx, n.options)
@@ -248,7 +248,7 @@ func TestOnlyALastingBadBlockCostsTheStore(t *testing.T) {
 	}))
 	t.Run("lasting", simulated(func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		baddisk.Hide(t, n.path(storage.IdentityName))
+		volumeOf(n.options.Dir).Spoil(n.path(storage.IdentityName))
 		n.wantRebuilt()
 		wantThirdMember(t, nodes[0], 4)
 	}))
@@ -278,7 +278,7 @@ func TestAStartRebuildsAgainUnlessTheNewStoreHasABadBlock(t *testing.T) {
 		nodes, n := stoppedThird(t)
 		n.mark(datadir.Outdated)
 		n.garble("bad")
-		baddisk.Hide(t, n.path("bad"))
+		volumeOf(n.options.Dir).Spoil(n.path("bad"))
 		n.harmNewStore(func() {
 			if err := os.Rename(n.path("bad"), n.path(datadir.Moved)); err != nil {
 				t.Error(err)

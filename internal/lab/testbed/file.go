@@ -50,6 +50,9 @@ func (v *Volume) OpenFile(path string, flags int) (platform.File, error) {
 }
 
 func (f *file) ReadAt(p []byte, offset int64) (n int, err error) {
+	if _, spoiled := f.volume.spoiled.Load(f.inode); spoiled {
+		return 0, &fs.PathError{Op: "read", Path: f.path, Err: syscall.EIO}
+	}
 	err = f.volume.powered(func() error {
 		n, err = f.File.ReadAt(p, offset)
 		return err

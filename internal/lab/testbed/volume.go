@@ -25,6 +25,7 @@ type Volume struct {
 	scrubTurn chan struct{}
 	hung      [operations]atomic.Pointer[chan struct{}] // see Hang
 	latency   atomic.Int64                              // see Slow
+	spoiled   sync.Map                                  // has inodes as keys; see Spoil
 
 	mu       sync.Mutex
 	size     int64 // bytes
@@ -78,6 +79,16 @@ func (v *Volume) LeaveFree(bytes int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.occupied = v.size - v.used() - bytes
+}
+
+// Spoil makes all reads of a file fail, also after it is renamed. Unlike baddisk.Hide, it leaves a plain file, which a rebuild can move.
+func (v *Volume) Spoil(path string) {
+	file, err := os.Open(path) // while it is open, no new file gets its inode
+	v.must(err)
+	v.t.Cleanup(func() { v.must(file.Close()) })
+	info, err := file.Stat()
+	v.must(err)
+	v.spoiled.Store(system.Inode(info), true)
 }
 
 // Copy returns a snapshot, as a volume in a new folder. Nodes may be running, but the test must run in simulated time.
