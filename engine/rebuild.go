@@ -248,8 +248,9 @@ func (r *rebuilder) setAside(folder *rebuilds.Folder, p *rebuildPlan) (aside str
 	return aside, err
 }
 
-func (r *rebuilder) remind(cause, obstacle error) {
-	if now := time.Now(); now.After(r.remindAt) {
+// remind logs why a rebuild waits, unless ctx has ended the wait.
+func (r *rebuilder) remind(ctx context.Context, cause, obstacle error) {
+	if now := time.Now(); ctx.Err() == nil && now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
 		remedy := "start the other voters, or correct the cause of the error"
 		if !errors.Is(obstacle, bearer.ErrPeerToken) { // peers that refuse the token may be a healthy majority

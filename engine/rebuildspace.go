@@ -57,7 +57,7 @@ func (r *rebuilder) release(ctx context.Context) (done bool) {
 		}
 		switch {
 		case err != nil:
-			r.remind(fmt.Errorf("the old store in %s is not deleted yet", spare), err)
+			r.remind(ctx, fmt.Errorf("the old store in %s is not deleted yet", spare), err)
 			return false
 		case old.Covered && datadir.Judge(vfs.OS{}, spare, old.Identity.Store).Fit():
 			r.deleteSpare(spare)

@@ -76,7 +76,7 @@ func (r *rebuilder) retire(ctx context.Context, st *Status) time.Duration {
 		}
 		return refusalRest
 	default:
-		r.remind(cause, err)
+		r.remind(ctx, cause, err)
 	}
 	return watchEvery
 }

@@ -83,7 +83,7 @@ func (s *starter) step(ctx context.Context, state startState) (startState, error
 		if pause(ctx, rebuildPause) {
 			return opening, nil
 		}
-		return rebuilding, nil // the rebuild fails, because ctx has ended; its error explains why the store was not rebuilt
+		return finished, fmt.Errorf("%w; not rebuilt: the block may still become readable: %w", datadir.Automatic.Err(s.cause), context.Cause(ctx))
 	case rebuilding:
 		return s.tryRebuild(ctx)
 	case refused:
@@ -95,7 +95,7 @@ func (s *starter) step(ctx context.Context, state startState) (startState, error
 		}
 		return waiting, nil
 	case waiting:
-		s.remind(s.cause, s.obstacle)
+		s.remind(ctx, s.cause, s.obstacle)
 		// A round may make a peer read its whole store, so the pause is at least as long as the round.
 		if pause(ctx, max(rebuildPause, time.Since(s.began))) {
 			return opening, nil
