@@ -21,12 +21,13 @@ rebuild() { "$P" repair rebuild "$D" --cluster "$FILE" --yes "$@"; }
 mounted() { cp -a "$D/$1" "$V" && mount --bind "$V/$1" "$D/$1"; }
 linked() { mv "$D/$1" "$V" && ln -s "$V/$1" "$D/$1"; }
 parts() { ls -dL "$D"/{checkpoint.db,log,identity,before-*} 2>&1 || true; }
-# refused CODE COMMAND...: the command exits with CODE, and moves nothing.
+# refused CODE COMMAND...: the command exits with CODE, gives the reason $WHY, and moves nothing.
+WHY='cannot be moved aside'
 refused() {
 	local code=0 before=$(parts)
 	"${@:2}" 2>refusal || code=$?
 	cat refusal >&2
-	grep -q 'cannot be moved aside' refusal && [ $code = "$1" ] && [ "$(parts)" = "$before" ] || exit 1
+	grep -q "$WHY" refusal && [ $code = "$1" ] && [ "$(parts)" = "$before" ] || exit 1
 }
 # follow N runs the Nth command of the last refusal.
 follow() { eval "$(grep -oE '\((cd|chattr) [^)]*\)' refusal | sed -n "$1p")"; }
@@ -47,6 +48,9 @@ cover() {
 	trap 'cp -a "$D" merged && umount "$D" && mv -T merged "$D"' EXIT
 }
 overlay() { mkdir "$V"/{upper,work}; cover -t overlay overlay -o lowerdir=lower,upperdir=volume/upper,workdir=volume/work,redirect_dir=off; }
+# tight is an overlay with space for a new store, but not for a copy of the old one.
+tight() { head -c 64M /dev/zero >"$D/log/filler"; overlay; mount -o remount,size=60m "$V"; WHY='no space for a new store'; }
+enlarge() { mount -o remount,size=1g "$V"; }
 in_memory() { cover -t tmpfs store; cp -aT lower "$D"; }
 `
 
@@ -75,6 +79,7 @@ func TestARepairSucceedsOrRefusesWithARemedyThatWorks(t *testing.T) {
 		"an append-only data folder":   `in_memory; chattr +a "$D"` + refusedOnce,
 		"a partial copy of the log":    `mounted log; mkdir "$D/log.copy"` + refusedOnce,
 		"an overlay":                   `overlay; found`,
+		"a tight overlay":              `tight; refused 1 found; enlarge; found`,
 		"interrupted on an overlay":    `overlay; interrupt; finish`,
 		"interrupted at a mount":       `mounted log; interrupt; refused 3 found --dry-run; follow 1; finish`,
 		"the log moves out afterwards": `found; NEW=$D-volume; cd "$D"; mkdir "$NEW" && cp -aT log "$NEW" && sync -f "$NEW" && rm -r log && ln -s "$NEW" log`,
@@ -103,5 +108,17 @@ func TestARebuildAtAMountedLogIsRefusedBeforeTheMembersChange(t *testing.T) {
 		follow 2`)
 	s.settled(s.File(), 1, 2, 3)
 	ok(t, s.Start(2, "--auto-rebuild"))
+	s.settled(s.File(), 1, 3, 4)
+}
+
+func TestARebuildOnATightOverlayIsRefusedBeforeTheMembersChange(t *testing.T) {
+	needs.Namespaces(t, "unshare", "mount")
+	s := serve(t, servers.Options{Count: 3})
+	s.paxos("append", s.File(), "7")
+	s.withMounts(2, `echo garbled >"$D/checkpoint.db"; tight
+		refused 1 rebuild --dry-run
+		refused 5 "$P" server --cluster "$FILE" --node "$NODE" --data-dir "$D" --auto-rebuild --reserve 40MiB
+		enlarge; rebuild`)
+	ok(t, s.Start(2))
 	s.settled(s.File(), 1, 3, 4)
 }

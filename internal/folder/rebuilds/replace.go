@@ -104,7 +104,11 @@ func (f *Folder) Replace(r Replacement) (aside string, err error) {
 	if err := datadir.MakeSubfolder(f.dir, datadir.Repair); err != nil {
 		return "", err
 	}
-	if err := r.Build(f.path(datadir.Staged)); err != nil {
+	err = r.Build(f.path(datadir.Staged))
+	if err == nil {
+		err = CheckRoom(f.dir, 0, Reserve{}) // for the move of the old store
+	}
+	if err != nil {
 		return "", errors.Join(err, f.remove(datadir.Repair)) // it may have filled the volume
 	}
 	plan, err := json.Marshal(r)

@@ -10,6 +10,7 @@ type Volume struct {
 	Size     int64 // bytes
 	Free     int64 // bytes that an unprivileged process can still write
 	InMemory bool  // on a tmpfs, where a sync costs nothing
+	Overlay  bool  // on an overlay file system, where a rename copies a file of a lower layer
 }
 
 // beginsVolume reports whether a path is a folder on another file system than its parent.

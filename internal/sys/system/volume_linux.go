@@ -9,7 +9,11 @@ func StatVolume(dir string) (Volume, error) {
 		return Volume{}, err
 	}
 	block := blockBytes(st)
-	return Volume{Size: int64(st.Blocks) * block, Free: int64(st.Bavail) * block, InMemory: st.Type == unix.TMPFS_MAGIC}, nil
+	return Volume{
+		Size: int64(st.Blocks) * block, Free: int64(st.Bavail) * block,
+		InMemory: st.Type == unix.TMPFS_MAGIC,
+		Overlay:  st.Type == unix.OVERLAYFS_SUPER_MAGIC,
+	}, nil
 }
 
 // blockBytes returns the unit of a file system's block counts, which is f_frsize. f_bsize
