@@ -144,3 +144,19 @@ func TestAnUndoDoesNotMixTwoLogs(t *testing.T) {
 		}
 	})
 }
+
+func TestOtherErrorsOfARenameEndTheMove(t *testing.T) {
+	for part, failure := range map[string]error{datadir.Log: syscall.EIO, datadir.Database: syscall.EXDEV} {
+		f := crashing(t, layeredStore(t), 0)
+		f.Step = func(what string) error {
+			if strings.HasPrefix(what, "move "+part+" to ") {
+				return failure
+			}
+			return nil
+		}
+		if _, err := f.Replace(Replacement{Aside: "aside"}); !errors.Is(err, failure) {
+			t.Errorf("%s: the error is %v, want %v", part, err, failure)
+		}
+		must(t, f.Close())
+	}
+}
