@@ -18,10 +18,7 @@ var ErrUnmovable = errors.New("the store cannot be moved aside")
 // CheckMovable returns ErrUnmovable, with a remedy, if Replace could not rename what it has to.
 // It changes nothing, so it also serves a plan that is only shown, and a store that is in use.
 func CheckMovable(dir string) error {
-	dir, err := filepath.Abs(dir) // the operator runs the remedy in another working folder
-	if err != nil {
-		return err
-	}
+	dir = system.Absolute(dir) // the operator runs the remedy in another working folder
 	if err := checkAccess(dir); err != nil {
 		return err
 	}
