@@ -65,7 +65,8 @@ setup() {
     # The roles must not outlive this script, however it ends. After a normal end
     # this trap is removed.
     trap 'end_roles KILL' EXIT
-    trap 'exit 130' INT TERM HUP
+    # One stop may arrive as two signals, and the second must not interrupt end_roles.
+    trap 'trap "" INT TERM HUP; exit 130' INT TERM HUP
     make_values
 }
 

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -47,8 +48,17 @@ func (a app) main() {
 	// exited must close its store first.
 	signal.Ignore(syscall.SIGPIPE)
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	context.AfterFunc(ctx, stop) // a second signal kills the process
+	releaseSignals(ctx, stop)
 	os.Exit(a.run(ctx, os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+}
+
+// repeatedWithin is how long further signals count as copies of the first one. Programs such as
+// timeout(1) and npm pass a signal on to a child that also receives it through its process group.
+const repeatedWithin = 500 * time.Millisecond
+
+// releaseSignals calls release once ctx has been done for repeatedWithin. A signal then kills the process.
+func releaseSignals(ctx context.Context, release func()) {
+	context.AfterFunc(ctx, func() { time.AfterFunc(repeatedWithin, release) })
 }
 
 // run runs the program and returns its exit code. Answers to questions come from in. A file

@@ -58,7 +58,7 @@ func play(args []string) int {
 		}
 	}
 	<-asked
-	signal.Stop(asked) // like the real roles: a second signal ends the process
+	signal.Stop(asked) // like the real roles: a later second signal ends the process
 	logLine("stopped", `,"fsyncs":7,"length":1`)
 	return 0
 }
