@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,7 +90,7 @@ func (r *clientRunner) now() protocol.Time { return protocol.Time(time.Since(r.b
 func (r *clientRunner) loop(ctx context.Context) error {
 	defer context.AfterFunc(ctx, r.Transport.Wake)()
 	for ctx.Err() == nil {
-		if at, ok := r.core.Deadline(); ok {
+		if at, ok := r.deadline(); ok {
 			r.Transport.WakeAt(r.began.Add(time.Duration(at)))
 		}
 		envelopes, err := r.in.Receive()
@@ -110,12 +111,25 @@ func (r *clientRunner) loop(ctx context.Context) error {
 	return errors.New("interrupted")
 }
 
+// deadline returns when the next turn is needed, if ever.
+func (r *clientRunner) deadline() (protocol.Time, bool) {
+	at, ok := r.core.Deadline()
+	if end := protocol.Time(r.SubmitFor); end > 0 && r.end == nil && (!ok || end < at) {
+		return end, true
+	}
+	return at, ok
+}
+
 // turn offers as many payloads as the window allows, and
 // sends. It returns done when everything is acknowledged.
 func (r *clientRunner) turn() (done bool, err error) {
 	now := r.now()
 	if at, ok := r.core.Deadline(); ok && at <= now {
 		r.core.Tick(now, &r.sends)
+	}
+	if r.SubmitFor > 0 && now.Sub(0) >= r.SubmitFor {
+		r.waiting = 0
+		r.end = cmp.Or(r.end, io.EOF)
 	}
 	if err := r.offer(); err != nil {
 		return false, err
@@ -254,6 +268,9 @@ type ClientOptions struct {
 	Next func() ([]byte, error)
 	// Pause is the time to wait between two payloads.
 	Pause time.Duration
+	// SubmitFor, if positive, ends the payloads so long after the start, as if
+	// Next had returned io.EOF. Payloads that were only read ahead are dropped.
+	SubmitFor time.Duration
 	// Window limits the unacknowledged commands; 0 means protocol.SessionWindow.
 	Window int
 	// Progress, if not nil, is called periodically from one goroutine.

@@ -53,3 +53,41 @@ func TestAClientReportsOnlyTheFirstTransmissionOfAValue(t *testing.T) {
 	r.core.Step(r.now(), protocol.Sender{}, &protocol.Acks{Acks: []protocol.Ack{{Session: 1, Through: 1}}}, &r.sends)
 	turn("after the acknowledgement", "sent 2", "submit")
 }
+
+func TestAClientDropsWhatItHasReadAheadAfterSubmitFor(t *testing.T) {
+	r, err := openClient(ClientOptions{
+		Self:      protocol.Peer{Role: protocol.RoleClient, ID: 1},
+		Acceptors: 3,
+		Window:    1,
+		SubmitFor: time.Hour,
+		Transport: memory.NewNetwork(1).Join(protocol.GroupClients),
+		Log:       hclog.NewNullLogger(),
+	})
+	must(t, err)
+	defer r.Transport.Close()
+	opened := &protocol.Opened{Session: 1}
+	r.out.Watch = func(s protocol.Send) {
+		if open, ok := s.Msg.(*protocol.Open); ok {
+			opened.Nonce = open.Nonce
+		}
+	}
+	turn := func(when string, want bool) {
+		t.Helper()
+		if done, err := r.turn(); done != want || err != nil || r.offered != 1 {
+			t.Fatalf("%s: done: %t, %v, with %d values submitted; want %t with 1", when, done, err, r.offered, want)
+		}
+	}
+	if at, ok := r.deadline(); !ok || at.Sub(0) > time.Hour {
+		t.Errorf("without input, the next turn is at %v, %t", at, ok)
+	}
+
+	r.source.put([]byte("a"), nil)
+	r.source.put([]byte("b"), nil)
+	turn("without a session", false)
+	r.core.Step(r.now(), protocol.Sender{}, opened, &r.sends)
+	turn("with a session", false)
+	r.began = r.began.Add(-time.Hour)
+	turn("with a value in flight", false)
+	r.core.Step(r.now(), protocol.Sender{}, &protocol.Acks{Acks: []protocol.Ack{{Session: 1, Through: 1}}}, &r.sends)
+	turn("after its acknowledgement", true)
+}

@@ -55,22 +55,13 @@ func TestALoadWithoutPhasesIsAnError(t *testing.T) {
 	}
 }
 
-func TestGeneratedPayloadsHaveTheirSizeAndEnd(t *testing.T) {
+func TestGeneratedPayloadsHaveTheirSize(t *testing.T) {
 	for _, size := range []int{1, 16, 1024} {
-		next := Generate(size, 5*time.Millisecond)
-		n := 0
-		for {
-			p, err := next()
-			if err == io.EOF {
-				break
-			}
-			if err != nil || len(p) != size {
+		next := Generate(size)
+		for range 2000 { // the longest pass the end of the pool
+			if p, err := next(); err != nil || len(p) != size {
 				t.Fatalf("payload of %d bytes, %v; want %d", len(p), err, size)
 			}
-			n++
-		}
-		if n < 64 {
-			t.Errorf("only %d payloads", n)
 		}
 	}
 }

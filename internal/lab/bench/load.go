@@ -80,22 +80,8 @@ func (p *pool) next(n int) []byte {
 	return p.bytes[p.at-n : p.at]
 }
 
-// Generate returns a source of random payloads for a client that generates its own
-// load. The source returns io.EOF once length has passed since its first call.
-func Generate(size int, length time.Duration) func() ([]byte, error) {
+// Generate returns an endless source of random payloads for a client that generates its own load.
+func Generate(size int) func() ([]byte, error) {
 	payloads := newPool()
-	calls := 0
-	var end time.Time
-	return func() ([]byte, error) {
-		if calls%64 == 0 { // reading the clock costs more than the rest
-			now := time.Now()
-			if calls == 0 {
-				end = now.Add(length)
-			} else if now.After(end) {
-				return nil, io.EOF
-			}
-		}
-		calls++
-		return payloads.next(size), nil
-	}
+	return func() ([]byte, error) { return payloads.next(size), nil }
 }

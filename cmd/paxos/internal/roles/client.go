@@ -110,13 +110,14 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	status := terminal.NewStatus(cmd.ErrOrStderr())
 	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
 		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: l.transport, Network: l.describe, Log: s.log,
-		Next:     in.next,
-		Sent:     latencies.sent,
-		Acked:    latencies.acked,
-		Pause:    pause,
-		Window:   window,
-		Probe:    s.flags.monitoring.Serve(page, s.log),
-		Progress: func(r node.ClientReport) { status.Show("%s", describe(r)) },
+		Next:      in.next,
+		Sent:      latencies.sent,
+		Acked:     latencies.acked,
+		Pause:     pause,
+		SubmitFor: cli.Seconds(f.generateSeconds),
+		Window:    window,
+		Probe:     s.flags.monitoring.Serve(page, s.log),
+		Progress:  func(r node.ClientReport) { status.Show("%s", describe(r)) },
 	})
 	status.Clear()
 	if err != nil {
@@ -153,7 +154,7 @@ func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), e
 		return nil, err
 	}
 	if f.generateSeconds > 0 {
-		return bench.Generate(min(f.generateBytes, sizes.Payload), cli.Seconds(f.generateSeconds)), nil
+		return bench.Generate(min(f.generateBytes, sizes.Payload)), nil
 	}
 	in, err := input.Open(input.Stdin)
 	if err != nil {
