@@ -55,6 +55,7 @@ func (r *Running) roles(ctx context.Context, h Host, proposers int) (*cluster.Cl
 	if err != nil {
 		return nil, err
 	}
+	c.Temporary = true
 	r.sets = append(r.sets, c.Set)
 	if err := c.StartAll(proposers, 1); err != nil {
 		return nil, err
@@ -69,6 +70,7 @@ func startServers(ctx context.Context, r *Running, h Host) error {
 	if err != nil {
 		return err
 	}
+	c.Temporary = true
 	r.sets = append(r.sets, c.Set)
 	r.members = listMembers{c}
 	r.ClusterFile = c.File()

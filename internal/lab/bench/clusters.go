@@ -40,6 +40,7 @@ func startRoles(ctx context.Context, o cluster.Options) (roleCluster, error) {
 	if err != nil {
 		return roleCluster{}, err
 	}
+	c.Temporary = true
 	if err = c.StartAll(0, 0); err == nil {
 		_, err = c.Start(protocol.RoleLearner, 1, "--allow-gap") // a policy may overtake it
 	}
@@ -112,6 +113,7 @@ func startServers(ctx context.Context, o servers.Options, count int) (_ *listClu
 	if err != nil {
 		return nil, err
 	}
+	c.Temporary = true
 	defer func() {
 		if err != nil {
 			c.Close()

@@ -252,3 +252,16 @@ func TestCloseLeavesNothingRunning(t *testing.T) {
 		t.Error("a closed set started a process")
 	}
 }
+
+func TestAnErrorNamesOnlyLogsThatStay(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, temporary := range []bool{false, true} {
+		s := newSet(t)
+		s.Logs, s.Temporary = "/some/logs", temporary
+		err := s.Wait(ctx, "nothing", func() (bool, error) { return false, nil })
+		if err == nil || strings.Contains(err.Error(), s.Logs) == temporary {
+			t.Errorf("temporary: %t: %v", temporary, err)
+		}
+	}
+}

@@ -18,6 +18,8 @@ const pollEvery = 2 * time.Millisecond
 type Set struct {
 	// Logs, if not empty, is the directory of the children's logs, which Wait names in its errors.
 	Logs string
+	// Temporary means that the logs are deleted even after an error, so Wait does not name them.
+	Temporary bool
 
 	jobs  chan func() // for the thread that starts all children
 	start func(Spec) (*Process, error)
@@ -117,7 +119,7 @@ func (s *Set) Wait(ctx context.Context, what string, answer func() (bool, error)
 		}
 		select {
 		case <-ctx.Done():
-			if s.Logs != "" {
+			if s.Logs != "" && !s.Temporary {
 				return fmt.Errorf("wait for %s: %w; the logs are in %s", what, context.Cause(ctx), s.Logs)
 			}
 			return fmt.Errorf("wait for %s: %w", what, context.Cause(ctx))
