@@ -163,6 +163,11 @@ func (l *Learner) Next() protocol.Instance { return l.next }
 // Watermark returns the highest instance that is known to be decided.
 func (l *Learner) Watermark() protocol.Instance { return l.watermark }
 
+// PerRequest returns how many instances the learner requests at once, at most, if they are like the recent ones.
+func (l *Learner) PerRequest() protocol.Instance {
+	return protocol.Instance(l.instancesIn(l.mostAsked()))
+}
+
 // Pins returns the known bindings in ascending order,
 // for a checkpoint. The caller must not modify them.
 func (l *Learner) Pins() []protocol.StoreBinding { return l.bindings.List() }

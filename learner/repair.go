@@ -186,8 +186,7 @@ func (r *repair) tick(l *Learner, now protocol.Time, out *protocol.Output) {
 }
 
 // ask requests the missing instances from next on, run by run, as many as the link delivers
-// soon and the receive buffer holds. It estimates their size from recently delivered
-// values and leaves a quarter free, because an incomplete answer costs a delay.
+// soon and the receive buffer holds.
 func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 	r.tries++
 	target := l.cfg.Peers[r.peer]
@@ -202,11 +201,11 @@ func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 	}
 	unanswered := r.request.open && (r.tries > 1 || now.Sub(r.request.heardAt) >= l.cfg.MaxAskDelay)
 	r.request = request{to: target, first: r.need, open: true, repeated: r.request.open, sentAt: now, heardAt: now}
-	bytes := min(l.cfg.ReplyBytes*3/4, max(r.path.Window(), leastReply, 2*l.cfg.PageBytes))
+	bytes := min(l.mostAsked(), max(r.path.Window(), leastReply, 2*l.cfg.PageBytes))
 	if r.timer.Congested() || unanswered { // the earlier answers may be queued
 		bytes = min(bytes, rtt.LeastWindow)
 	}
-	left := min(max(bytes/(cmp.Or(l.meanSize, assumedSize)+protocol.DecisionOverhead), 1), maxAsked)
+	left := l.instancesIn(bytes)
 	last := r.wanted(l, now)
 	if last < r.need {
 		last = l.highestSeen
@@ -223,6 +222,15 @@ func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 		run = l.missing(run.Last+1, last, left)
 	}
 	r.setTimer(l, now)
+}
+
+// mostAsked returns the size of the largest request, in bytes. It leaves
+// a quarter of the receive buffer free, because an incomplete answer costs a delay.
+func (l *Learner) mostAsked() int { return l.cfg.ReplyBytes * 3 / 4 }
+
+// instancesIn returns how many instances a request of the given size covers, judged by the recently delivered values.
+func (l *Learner) instancesIn(bytes int) int {
+	return min(max(bytes/(cmp.Or(l.meanSize, assumedSize)+protocol.DecisionOverhead), 1), maxAsked)
 }
 
 // missing returns the first run of undecided instances from i to last, at most limit of them.

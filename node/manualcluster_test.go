@@ -76,6 +76,8 @@ type wire struct {
 	deaf   *wire             // does not receive this wire's datagrams; may be nil
 	far    time.Duration     // added to the time of the datagrams to and from this wire
 	mtu    int               // longer datagrams to this wire are lost; 0: none are
+	rate   int               // bytes per second to this wire, through a queue without a limit; 0: any number
+	idleAt protocol.Time     // when that queue is empty
 }
 
 func (x *wire) Send(out []transport.Datagram) {
@@ -92,6 +94,10 @@ func (x *wire) Send(out []transport.Datagram) {
 				at := x.w.now.Add(x.w.far + time.Duration(50+x.w.rng.IntN(400))*time.Microsecond)
 				if x.w.ordered {
 					at = x.w.now.Add(x.w.far)
+				}
+				if to.rate > 0 {
+					to.idleAt = max(to.idleAt, at).Add(time.Duration(len(d.Data)) * time.Second / time.Duration(to.rate))
+					at = to.idleAt
 				}
 				x.w.under = append(x.w.under, delivery{at: at.Add(x.far + to.far), to: to, data: d})
 			}

@@ -17,6 +17,7 @@
 //
 //   - monitor.go: has the cores repeat lost requests, and reports those that they have refused;
 //   - majority.go: finds the nearest majority, and keeps Accepts from the members that cannot take them;
+//   - backlog.go: determines whether this server is such a member;
 //   - freshness.go: determines how old this server's list may be;
 //   - gauge.go: measures whether the leader limps.
 package links

@@ -24,7 +24,7 @@ type Monitor struct {
 	server    Server
 	refusals  refusals
 	stall     stall
-	overflow  overflow
+	backlog   backlog
 	freshness freshness
 }
 
@@ -39,12 +39,6 @@ type refusals struct {
 type stall struct {
 	applied protocol.Instance // at the last tick
 	ticks   uint              // in a row with pending work and no progress
-}
-
-// overflow describes the last time that the learner was seen to drop a value.
-type overflow struct {
-	dropped uint64            // the values that it had dropped by then
-	until   protocol.Instance // the highest instance that it knew to be decided
 }
 
 // NewMonitor returns the Monitor of a list server.
@@ -134,7 +128,7 @@ func (m *Monitor) SendReports(now protocol.Time, describeHealth func(protocol.Ti
 	m.noteRefusals()
 	m.report(now, func(r *protocol.LinkReport) {
 		r.Applied = m.server.List.Applied()
-		r.FarBehind = m.farBehind()
+		r.FarBehind = m.backlog.farBehind(m.server.Learner)
 		if _, confirmed := m.server.Proposer.Confirmed(); confirmed {
 			r.Ballot = m.server.Ballot()
 			r.Quorum = m.quorumRoundTrip(now)
@@ -182,13 +176,4 @@ func (m *Monitor) refuse(id protocol.NodeID) {
 		l.Refuse()
 	}
 	m.refusals.own = m.refusals.own || id == m.server.Self.ID
-}
-
-// farBehind reports whether the values in new Accepts would have to be sent again later,
-// because the learner has no space to keep them until it is their turn.
-func (m *Monitor) farBehind() bool {
-	if dropped := m.server.Learner.Stats().Dropped; dropped != m.overflow.dropped {
-		m.overflow = overflow{dropped: dropped, until: m.server.Learner.Watermark()}
-	}
-	return m.server.List.Applied() < m.overflow.until
 }
