@@ -215,3 +215,19 @@ func TestAllocatedSpaceReadsAsZerosAndCutsNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestOnlyAFileNamedLockLocksItsFolder(t *testing.T) {
+	for name, want := range map[string]error{"lock": ErrLocked, "import.lock": nil} {
+		path := filepath.Join(t.TempDir(), name)
+		first, err := OS{}.Lock(path)
+		must(t, errors.Join(err, os.Remove(path)))
+		second, err := OS{}.Lock(path)
+		if !errors.Is(err, want) {
+			t.Errorf("%s: %v, want %v", name, err, want)
+		}
+		if err == nil {
+			must(t, second.Close())
+		}
+		must(t, first.Close())
+	}
+}

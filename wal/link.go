@@ -21,6 +21,7 @@ type link struct {
 	journal  *Journal // nil: the log has none
 	number   uint64
 	unsynced bool // batches in the active segment are durable only in the journal; guarded by commitMu
+	failed   bool // a sync of the active segment has failed; guarded by commitMu
 	listed   bool // in journal.copied; guarded by journal.mu
 }
 
@@ -92,7 +93,7 @@ func (l *Log) unlink() error {
 		return nil
 	}
 	err := cmp.Or(j.log.usable(), l.syncCopied())
-	if errors.Is(err, errCopiesDeleted) { // no sync has failed, so the log can still make its batches durable
+	if errors.Is(err, errCopiesDeleted) && !l.link.failed { // the log can still make its batches durable
 		if err = nil; l.link.unsynced {
 			err = l.sync(l.active.file, l.active.path)
 		}
@@ -150,6 +151,7 @@ func (l *Log) syncActive() error {
 		return err
 	}
 	if err := l.sync(l.active.file, l.active.path); err != nil {
+		l.link.failed = true // the journal keeps only its first error
 		return j.fail(err)
 	}
 	l.link.unsynced = false

@@ -1,11 +1,11 @@
 package wal
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"paxos/vfs"
@@ -20,11 +20,11 @@ import (
 var errLookup = errors.New("wal: look up a file")
 
 // errCopiesDeleted ends a journal whose active segment has lost its name. It is not an ErrCorrupt, because the logs are intact.
-var errCopiesDeleted = errors.New("wal: a segment of the journal was deleted, moved or replaced")
+var errCopiesDeleted = fmt.Errorf("wal: a segment of the journal was deleted, moved or replaced: %w", fs.ErrNotExist)
 
 // CheckNames ends the log if a file that its newest batches need was deleted, moved or replaced. For the segment
-// that is being written, the error is an ErrCorrupt. A prepared segment is made again. SyncEnd
-// includes this check.
+// that is being written, the error is an ErrCorrupt. For a file of the journal, it matches fs.ErrNotExist, and
+// nothing is lost if the log is closed. A prepared segment is made again. SyncEnd includes this check.
 func (l *Log) CheckNames() error {
 	l.filesMu.Lock()
 	defer l.filesMu.Unlock()
@@ -44,7 +44,28 @@ func (l *Log) checkNames() error {
 	if err := l.checkActive(); err != nil {
 		return err
 	}
-	return cmp.Or(l.checkLinkFiles(), l.renewReady())
+	if err := l.checkLinkFiles(); err != nil {
+		return err
+	}
+	return l.renewReady()
+}
+
+// LastDeleted returns the last segment before the one of End whose file is gone, although the
+// log has not dropped it. It returns 0 if there is none, or if the folder cannot be listed.
+func (l *Log) LastDeleted() uint64 {
+	l.filesMu.Lock()
+	defer l.filesMu.Unlock()
+	names, err := l.fs.List(l.dir)
+	if err != nil {
+		return 0
+	}
+	end := l.End().Segment
+	for _, e := range slices.Backward(l.segments) {
+		if _, found := slices.BinarySearch(names, filePath("", e.id, kindSegment)); !found && e.id < end {
+			return e.id
+		}
+	}
+	return 0
 }
 
 // checkActive is checkName for the active segment. The caller holds commitMu or filesMu, so it is not dropped meanwhile.
@@ -67,9 +88,9 @@ func (l *Log) checkLinkFiles() error {
 	if l.link.journal == nil {
 		return nil
 	}
-	for _, path := range []string{linkPath(l.dir), l.link.linkedPath()} {
+	for _, path := range []string{linkPath(l.dir), l.link.linkedPath(), filepath.Join(l.link.journal.dir, journalStartName)} {
 		if _, err := l.fs.Size(path); absent(err) {
-			return fmt.Errorf("wal: %s was deleted while the log was open", path)
+			return fmt.Errorf("wal: a file of the journal was deleted while the log was open: %w", err)
 		} else if err != nil {
 			return fmt.Errorf("%w: %w", errLookup, err)
 		}
@@ -110,11 +131,13 @@ func (l *Log) renew(lost *segment) error {
 	if i < 0 { // Commit has taken it, so the next check is for the active segment
 		return nil
 	}
+	_ = lost.file.Close() // it has no batches. First, because that frees its space
 	s, err := l.makeSegment(lost.id, lost.resumes)
 	if err != nil {
+		_ = closeSegments(slices.Delete(ready, i, i+1)) // Commit must not continue after a gap
+		ready = nil
 		return err
 	}
-	_ = lost.file.Close() // it has no batches
 	ready[i] = s
 	l.segments[s.id-l.segments[0].id].size = s.size
 	l.countFiles()

@@ -3,6 +3,7 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -227,27 +228,121 @@ func TestALogStaysInItsFolderWhenTheWorkingDirectoryChanges(t *testing.T) {
 	wantRecords(t, records, want...)
 }
 
-// Without these files, a replay would not bring the batches back that are durable only in the journal.
-func TestADeletedLinkToTheJournalEndsTheLog(t *testing.T) {
-	for _, path := range []string{linkPath(testDir), filePath("/journal", 1, kindLinked)} {
-		t.Run(filepath.Ext(path), func(t *testing.T) {
-			m := newMem(t, 1)
-			journal, err := OpenJournal(Options{FS: m, Dir: "/journal", LogID: 1, SegmentBytes: testSegment})
-			must(t, err)
-			o := options(m)
-			o.Journal = journal
-			l, _, _, err := tryOpen(o, Position{})
-			must(t, err)
-			commit(t, l, "a")
-			must(t, m.Remove(path))
-			if err := l.SyncEnd(); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), path) {
-				t.Errorf("SyncEnd: %v", err)
+// withJournal returns a log with the record "a", which is durable only in its journal.
+func withJournal(t *testing.T, o Options) (*Log, *Journal) {
+	journal, err := OpenJournal(journalOptions(o.FS, 1))
+	must(t, err)
+	o.Journal = journal
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	commit(t, l, "a")
+	return l, journal
+}
+
+var firstCopies = SegmentPath("/journal/"+journalLogName, 1)
+
+// Without any of these files, a replay would not bring the batch back.
+func TestALogOutlivesADeletedFileOfItsJournal(t *testing.T) {
+	for _, path := range []string{linkPath(testDir), filePath("/journal", 1, kindLinked), "/journal/" + journalStartName, firstCopies} {
+		t.Run(filepath.Base(path), func(t *testing.T) {
+			for seed := range uint64(20) { // a power failure may keep what was not synced
+				m := newMem(t, seed)
+				l, journal := withJournal(t, options(m))
+				must(t, m.Remove(path))
+				err := errors.Join(journal.SyncEnd(), l.SyncEnd())
+				if !errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), path) {
+					t.Fatalf("SyncEnd: %v", err)
+				}
+				_, _ = l.Close(), journal.Close()
+				m = m.Crash()
+				must(t, ReplayJournal(m, "/journal"))
+				_, records, _ := open(t, m, Position{})
+				wantRecords(t, records, "a")
 			}
-			_ = l.Close()
-			m = m.Crash()
-			_, records, _ := open(t, m, Position{})
-			wantRecords(t, records, "a")
 		})
+	}
+}
+
+func TestAFailedSyncIsNotRepeatedAfterTheJournalHasLostItsSegment(t *testing.T) {
+	m := newMem(t, 1)
+	o := options(m)
+	var fail func() error
+	syncs := 0
+	o.Sync = func(f vfs.File) error {
+		if _, inJournal := f.(copiedFile); fail == nil || inJournal {
+			return f.Sync()
+		}
+		syncs++
+		return fail()
+	}
+	l, journal := withJournal(t, o)
+	fail = func() error {
+		_, _ = m.Remove(firstCopies), journal.SyncEnd()
+		return syscall.EIO
+	}
+	if journal.Trim() == nil || l.Close() == nil || syncs != 1 {
+		t.Errorf("a call has succeeded, or there were %d syncs", syncs)
+	}
+}
+
+// interrupted is a file system on which other work happens around the next lookup of a file.
+type interrupted struct {
+	vfs.FS
+	path          string
+	before, after func()
+}
+
+func (f *interrupted) Size(path string) (int64, error) {
+	if path == f.path {
+		f.path = ""
+		f.before()
+		defer f.after()
+	}
+	return f.FS.Size(path)
+}
+
+func TestCommitTakesNoSegmentThatWasReplacedAfterItsCheck(t *testing.T) {
+	m := newMem(t, 1)
+	fsys := &interrupted{FS: m}
+	l, _, _ := open(t, fsys, Position{})
+	commit(t, l, "a")
+	must(t, l.Prepare())
+	fsys.path, fsys.before = segmentPath(2), func() {}
+	fsys.after = func() { must(t, errors.Join(m.Remove(segmentPath(2)), l.CheckNames())) }
+	l.LeaveSegment()
+	commit(t, l, "b")
+	_, records, _ := open(t, m.Crash(), Position{})
+	wantRecords(t, records, "a", "b")
+}
+
+func TestASegmentIsNotMadeAgainOnceItHasABatch(t *testing.T) {
+	m := newMem(t, 1)
+	fsys := &interrupted{FS: m}
+	l, _, _ := open(t, fsys, Position{})
+	commit(t, l, "a")
+	must(t, l.Prepare())
+	fsys.path, fsys.after = segmentPath(2), func() {}
+	fsys.before = func() {
+		l.LeaveSegment()
+		commit(t, l, "b")
+		must(t, m.Remove(segmentPath(2)))
+	}
+	wantCorrupt(t, errors.Join(l.CheckNames(), l.CheckNames()), segmentPath(2), 0)
+}
+
+func TestALogEndsIfAPreparedSegmentCannotBeMadeAgain(t *testing.T) {
+	m := newMem(t, 1)
+	forge(1).batch(1, "a").writeTo(t, m)
+	forge(2).writeTo(t, m)
+	forge(3).writeTo(t, m)
+	fsys := vfs.NewFaulty(m, vfs.Fault{})
+	l, _, _ := open(t, fsys, Position{})
+	must(t, m.Remove(segmentPath(2)))
+	fsys.Arm(vfs.Fault{Kinds: vfs.OpSync, N: 1, Err: syscall.EIO})
+	for _, err := range []error{l.CheckNames(), l.Close()} {
+		if !errors.Is(err, syscall.EIO) {
+			t.Error(err)
+		}
 	}
 }
 
@@ -268,27 +363,4 @@ func TestCheckNeedsTheSegmentsThatOpenKeeps(t *testing.T) {
 	o.KeepFrom = 3
 	_, err = Check(o, from, nil)
 	must(t, err)
-}
-
-func TestTheLogsOutliveADeletedSegmentOfTheirJournal(t *testing.T) {
-	m := newMem(t, 1)
-	j := Options{FS: m, Dir: "/journal", LogID: 1, SegmentBytes: testSegment}
-	journal, err := OpenJournal(j)
-	must(t, err)
-	o := options(m)
-	o.Journal = journal
-	l, _, _, err := tryOpen(o, Position{})
-	must(t, err)
-	commit(t, l, "a")
-	deleted := SegmentPath("/journal/"+journalLogName, 1)
-	must(t, m.Remove(deleted))
-	if err := journal.SyncEnd(); err == nil || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), deleted) {
-		t.Errorf("SyncEnd: %v", err)
-	}
-	_, _ = l.Close(), journal.Close()
-
-	m = m.Crash()
-	must(t, ReplayJournal(m, j.Dir))
-	_, records, _ := open(t, m, Position{})
-	wantRecords(t, records, "a")
 }

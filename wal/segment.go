@@ -36,11 +36,12 @@ func (l *Log) makeSegment(id uint64, resumes Position) (*segment, error) {
 		return nil, fmt.Errorf("wal: open %s: %w", from, err)
 	}
 	h := header{id: id, logID: l.logID, size: l.segmentBytes, resumes: resumes}
-	s := &segment{header: h, path: filePath(l.dir, id, kindSegment), file: file, info: identify(l.fs, file)}
+	s := &segment{header: h, path: filePath(l.dir, id, kindSegment), file: file}
 	if err := l.nameSegment(s, from); err != nil {
 		_ = file.Close() // return the first error
 		return nil, err
 	}
+	s.info = identify(l.fs, file) // last: on some file systems, the number of a file depends on its name or its blocks
 	return s, nil
 }
 
