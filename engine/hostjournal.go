@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"time"
 
 	"paxos/internal/folder/diskread"
@@ -43,7 +44,9 @@ func (h *Host) keepJournal() {
 			err = h.journal.SyncEnd()
 		case <-h.running.Done():
 		}
-		if err != nil {
+		if errors.Is(err, fs.ErrNotExist) {
+			_, _ = h.end(fmt.Errorf("journal in %s: %w; stop the host, and start it again", h.options.Dir, err))
+		} else if err != nil {
 			_, _ = h.end(fmt.Errorf("journal in %s: %w; fix the disk and restart", h.options.Dir, storage.JournalError(err, h.options.Dir)))
 		}
 	}

@@ -199,10 +199,11 @@ func (s *Stopped) chunkFromCopy(n uint64, damage error) (data []byte, from strin
 		}
 		damaged = append(damaged, l.Saved)
 	}
-	if len(damaged) == 0 {
+	data = s.CombineChunk(n, damaged)
+	if _, err := list.DecodeChunk(s.raw[:0], data); err != nil {
 		return nil, ""
 	}
-	return s.CombineChunk(n, damaged), "its intact parts in all folders"
+	return data, "its intact parts in all folders"
 }
 
 // chunkDamage adds to the error of a damaged chunk where it is and what the user can do.

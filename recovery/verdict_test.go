@@ -183,7 +183,7 @@ func TestCutTailRepairsALogWithAGapBeforeTheCheckpoint(t *testing.T) {
 	d, err := Examine(take(t, dir))
 	must(t, err)
 	defer d.Store.Close()
-	if p := d.Begin(); p.Idle || strings.Contains(p.text(), "no longer needed") {
+	if p := d.Begin(); p.Idle || strings.Contains(p.text(), "no longer needed") || d.Log.Damage != nil { // no vote is missing
 		t.Error(p.text())
 	}
 }

@@ -86,7 +86,6 @@ func (s *Store) partError(p Part, doing string, err error) error {
 		return s.fail(doing, err)
 	}
 	s.votes.distrust() // other votes may be in the same damaged block
-	s.noteGap()
 	d := &Damage{Part: p, Structure: errors.Is(err, kv.ErrCorrupt) || errors.Is(err, errMissing), Err: fmt.Errorf("%s: %w", doing, err)}
 	s.onDamage(d)
 	return d

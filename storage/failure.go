@@ -91,6 +91,8 @@ func (s *Store) fail(doing string, err error) error {
 		err = fmt.Errorf("%s: %w: store %s closed", doing, err, s.dir)
 	case errors.Is(err, ErrDiskFull), errors.Is(err, fs.ErrPermission):
 		err = fmt.Errorf("%s: %w: the store is closed: %s", doing, err, lasting)
+	case errors.Is(err, fs.ErrNotExist):
+		err = fmt.Errorf("%s: %w: store %s closed; start it again, and delete no files of a store or its journal", doing, err, s.dir)
 	default:
 		err = fmt.Errorf("%s: %w: store %s closed after an I/O error; fix the disk and restart: %s",
 			doing, err, s.dir, lasting)

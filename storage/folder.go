@@ -10,13 +10,14 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/vfs"
+	"paxos/wal"
 )
 
 // Writes and syncs of an open file succeed after the file was deleted, but no later start finds
 // the data. So what a store reports is durable (rule 1) only while its files have their names.
 
 // displacedRemedy is the remedy for a store that has ended because a file is no longer in place.
-const displacedRemedy = "move back what was moved, and start again; if the store is refused then, " + datadir.Remedy
+const displacedRemedy = "if a file was moved, move it back; otherwise " + datadir.Remedy
 
 // openedFile is a file or folder as it was when the store was opened.
 type openedFile struct {
@@ -38,6 +39,7 @@ func (s *Store) rememberFiles() {
 
 // CheckFolder ends the store with ErrCorrupt if its folder, identity, database or the segment that it
 // writes is no longer in place. Call it every few seconds. It leaves other errors to reads and writes.
+// It reports the deletion of an earlier segment to Options.OnDamage, once.
 //
 // A node calls it 250 ms after a commit, and otherwise every second, or every 5 s if it hears no leader.
 // A sleeping group calls it when it wakes.
@@ -47,6 +49,12 @@ func (s *Store) CheckFolder() error {
 	}
 	if err := s.log.CheckNames(); err != nil {
 		return s.fail("check the files of the log", err)
+	}
+	// Open refuses a log with a gap, even if no value is in it. So all values up to the gap become due to move
+	// to the database; see firstAllowed. The move meets those that are lost, which are then repaired.
+	if n := s.log.LastDeleted(); s.onDamage != nil && n > s.front.deleted.Load() {
+		s.front.deleted.Store(n)
+		_ = s.partError(Part{Kind: PartCheckpoint}, "check the files of the log", fmt.Errorf("%w: %s is missing", ErrCorrupt, wal.SegmentPath(s.logDir(), n)))
 	}
 	return nil
 }

@@ -116,13 +116,16 @@ func (w *world) deleteSegment(t *testing.T, n uint64) {
 
 func TestTheValuesBeforeADeletedSegmentAreDueToMove(t *testing.T) {
 	w := withChunksInLog(t, opened1(t), 200, [2]protocol.Instance{1, 1}, [2]protocol.Instance{2, 199}, [2]protocol.Instance{200, 200})
-	w.store.onDamage = func(*Damage) {}
-	if due := w.store.FirstExcess(9); len(due) > 0 {
-		t.Fatal("at first: ", due)
+	var reports []error
+	w.store.onDamage = func(d *Damage) { reports = append(reports, d) }
+	must(t, w.store.CheckFolder())
+	if due := w.store.FirstExcess(9); len(due) > 0 || len(reports) > 0 {
+		t.Fatal("at first: ", due, reports)
 	}
 	w.deleteSegment(t, 2)
-	if _, err := w.store.Chunk(1); !IsDamage(err) {
-		t.Fatal(err)
+	must(t, errors.Join(w.store.CheckFolder(), w.store.CheckFolder()))
+	if len(reports) != 1 || !strings.Contains(reports[0].Error(), "02.wal is missing") {
+		t.Error(reports)
 	}
 	if due := w.store.FirstExcess(9); !slices.Equal(due, []uint64{0, 1}) {
 		t.Error(due)

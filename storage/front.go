@@ -20,7 +20,7 @@ type logFront struct {
 
 	logBytes int64         // Options.LogBytes; does not change
 	limit    atomic.Int64  // set by LimitLog, without a lock; 0: none
-	afterGap atomic.Uint64 // the segment after the last one that was found missing, set without a lock; 0: none
+	deleted  atomic.Uint64 // the last segment that CheckFolder has found deleted, set without a lock; 0: none
 }
 
 // open reads which chunks, and whether the head, refer to the log. readState has checked the head.
@@ -72,19 +72,7 @@ func (f *logFront) maxBytes(log *wal.Log) int64 {
 func (f *logFront) firstAllowed(log *wal.Log) uint64 {
 	end := log.End().Segment
 	most := uint64(max(f.maxBytes(log)/log.SegmentBytes(), 1))
-	return max(max(end, most)-most+1, min(f.afterGap.Load(), end))
-}
-
-// noteGap makes the values before a deleted segment due to move to the database. A repair
-// replaces only the values in that segment, and Open refuses a log with a gap.
-func (s *Store) noteGap() {
-	files, _ := wal.Files(s.fs, s.logDir()) // after an error, the next damaged read tries again
-	for i := len(files) - 1; i > 0; i-- {
-		if f := files[i]; !f.Spare && f.Segment != files[i-1].Segment+1 && f.Segment <= s.log.End().Segment {
-			s.front.afterGap.Store(f.Segment)
-			return
-		}
-	}
+	return max(max(end, most)-most+1, f.deleted.Load()+1)
 }
 
 // backlog returns by how many bytes the chunks that refer to the log make it too long.

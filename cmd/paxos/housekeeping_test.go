@@ -251,8 +251,8 @@ func (h *housekeeping) deleteAndRecover(running bool, files map[int]string) (ref
 	return refused, h.followRemedy(refused) && h.lacking(1) == 0
 }
 
-// hasValues reports whether a file in a saved store may have the only copy of a value, or of its place.
-func (h *housekeeping) hasValues(name string) bool {
+// storesWithValuesIn returns in how many saved stores a file may have the only copy of a value, or of its place.
+func (h *housekeeping) storesWithValuesIn(name string) (n int) {
 	for i := 1; i <= 3; i++ {
 		log := filepath.Join(h.saved, fmt.Sprint(i), storage.LogName)
 		found := name == storage.DatabaseName || name == storage.LogName
@@ -261,10 +261,10 @@ func (h *housekeeping) hasValues(name string) bool {
 			return nil
 		}))
 		if found {
-			return true
+			n++
 		}
 	}
-	return false
+	return n
 }
 
 func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
@@ -275,8 +275,8 @@ func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
 				t.Parallel()
 				all := newHousekeeping(t)
 				for _, name := range all.files() {
-					needed := all.hasValues(name)
-					if len(members) == 2 && !needed { // the other two cases show that it is harmless
+					holders := all.storesWithValuesIn(name)
+					if len(members) == 2 && holders == 0 { // the other two cases show that it is harmless
 						continue
 					}
 					t.Run(name, func(t *testing.T) {
@@ -287,9 +287,9 @@ func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
 						}
 						refused, recovered := h.deleteAndRecover(running, files)
 						switch {
-						case !needed && name != storage.IdentityName && len(refused) > 0:
+						case holders == 0 && name != storage.IdentityName && len(refused) > 0:
 							t.Errorf("servers %v do not start without it", refused)
-						case needed && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
+						case holders == 3 && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
 						case !recovered:
 							t.Errorf("values are lost after servers %v were refused", refused)
 						}
@@ -329,8 +329,7 @@ func TestAServerThatHasHealedADeletedSegmentStartsAgain(t *testing.T) {
 	for _, name := range []string{old[0], old[2]} {
 		t.Run(name, func(t *testing.T) {
 			h := all.reset(t)
-			h.start(2, 3)
-			ok(t, h.Start(1, "--scrub-interval", "10ms"))
+			h.start(1, 2, 3)
 			h.until("server 1 to be ready", func() bool { return h.Ready(h.ctx, 1) })
 			ok(t, os.Remove(filepath.Join(h.DataDir(1), name)))
 			h.untilIntegrity(1, "to heal", func(i listclient.Integrity) bool { return i.Repairs > 0 && i.Damaged == 0 })
