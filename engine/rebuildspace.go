@@ -35,7 +35,7 @@ const spaceMargin = 256 << 20
 
 // lacksSpace reports whether the volume would be nearly full with that many more bytes.
 func (r *rebuilder) lacksSpace(bytes int64) bool {
-	return rebuilds.CheckRoom(r.options.Dir, bytes+spaceMargin, r.reserve()) != nil
+	return rebuilds.CheckFree(r.options.Dir, bytes+spaceMargin, r.reserve()) != nil
 }
 
 // relieve deletes old stores early if the volume is nearly full (invariant 2).

@@ -34,17 +34,20 @@ func checkReplaceable(dir string) error {
 	return CheckMovable(dir)
 }
 
-// CheckRoom returns ErrNoRoom if that many more bytes would cut into the reserve. Not every system reports its free space.
+// CheckRoom is CheckFree for a folder whose store has yet to be moved aside.
 func CheckRoom(dir string, bytes int64, reserve Reserve) error {
-	store := dir
-	volume, err := platform.Of(dir).StatVolume(dir)
-	for errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
-		dir = filepath.Dir(dir)
-		volume, err = platform.Of(dir).StatVolume(dir)
-	}
-	if volume.Overlay {
+	if volume, _ := platform.Of(dir).StatVolume(dir); volume.Overlay { // a missing folder has no store
 		// Moving the old store copies its files from lower layers, and any file may be in one. Its deletion helps only after that.
-		bytes = max(bytes, 0) + StoreBytes(store)
+		bytes = max(bytes, 0) + StoreBytes(dir)
+	}
+	return CheckFree(dir, bytes, reserve)
+}
+
+// CheckFree returns ErrNoRoom if that many more bytes would cut into the reserve. Not every system reports its free space.
+func CheckFree(dir string, bytes int64, reserve Reserve) error {
+	volume, err := platform.Of(dir).StatVolume(dir)
+	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
+		return CheckFree(parent, bytes, reserve)
 	}
 	if need := bytes + Enough(reserve.Of(volume.Size)); err == nil && volume.Free < need {
 		return fmt.Errorf("%w: %s needs %d free bytes, and has %d: mount the right volume, or free space, for example by moving an old store away; or trim the list", ErrNoRoom, dir, need, volume.Free)
