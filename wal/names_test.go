@@ -150,6 +150,23 @@ func TestFilesThatTheLogNoLongerNeedsMayBeDeleted(t *testing.T) {
 	}
 }
 
+func TestASegmentThatIsDeletedWhileItIsBeingPreparedIsMadeAgain(t *testing.T) {
+	m := newMem(t, 1)
+	o := options(m)
+	deleted := false
+	o.Sync = func(f vfs.File) error {
+		deleted = deleted || m.Remove(filePath(testDir, 2, kindNew)) == nil
+		return f.Sync()
+	}
+	l, _, _, err := tryOpen(o, Position{})
+	must(t, err)
+	want := fillUpTo(t, l, 2)
+	_, records, _ := open(t, m.Crash(), Position{})
+	if wantRecords(t, records, want...); !deleted {
+		t.Error("no file was deleted")
+	}
+}
+
 func onDisk(dir string) Options { return Options{Dir: dir, LogID: testID, SegmentBytes: testSegment} }
 
 func TestACopyInThePlaceOfASegmentIsNotTheSegment(t *testing.T) {

@@ -30,7 +30,17 @@ var zeros = vfs.Aligned(blockBytes)
 
 // makeSegment creates and opens the file of segment id, from a spare file if there is one. The
 // file gets its final name only when its content is durable; see docs/internals/wal.md.
-func (l *Log) makeSegment(id uint64, resumes Position) (*segment, error) {
+func (l *Log) makeSegment(id uint64, resumes Position) (s *segment, err error) {
+	const tries = 3 // a cleaner may delete the file before it has that name
+	for range tries {
+		if s, err = l.makeSegmentOnce(id, resumes); !absent(err) {
+			break
+		}
+	}
+	return s, err
+}
+
+func (l *Log) makeSegmentOnce(id uint64, resumes Position) (*segment, error) {
 	from, file, err := l.openUnused(id)
 	if err != nil {
 		return nil, fmt.Errorf("wal: open %s: %w", from, err)
