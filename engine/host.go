@@ -261,8 +261,8 @@ func (h *Host) end(failure error) (engines []*Engine, first error) {
 	return engines, h.failure
 }
 
-// Stop stops all groups, as Engine.Stop does, and then the host. It returns their errors. A
-// Start in progress fails, and Stop waits for it.
+// Stop stops all groups, as Engine.Stop does, and then the host. It returns their errors, but not that
+// of a group that has ended earlier; see Engine.Err. A Start in progress fails, and Stop waits for it.
 func (h *Host) Stop() error { return h.Shutdown(context.Background()) }
 
 // Shutdown is Stop with a limit; see Engine.Shutdown.

@@ -150,7 +150,7 @@ func (g *integrity) state(now protocol.Time) Integrity {
 	case damage.Stuck != nil && damage.Stuck.Kind == storage.PartCheckpoint:
 		i.Problem = "the checkpoint is still damaged after it was written again: check the disk, and " + datadir.Rebuild
 	case damage.Stuck != nil:
-		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members, or restore a backup (docs/reference/recovery.md)", damage.Stuck.Part)
+		i.Problem = fmt.Sprintf("%s is damaged, and no peer has supplied a copy: start the other members; if they all run, keep them running, and see docs/reference/recovery.md, A part that no peer has", damage.Stuck.Part)
 	}
 	if i.Problem != "" {
 		i.Problem = g.o.reader().Text(i.Problem)

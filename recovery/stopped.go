@@ -211,6 +211,10 @@ func (s *Stopped) chunkDamage(n uint64, damage error) error {
 	if !errors.Is(damage, storage.ErrCorrupt) {
 		return damage
 	}
+	if len(s.intactCopies) > 0 {
+		return fmt.Errorf("the list in %s is incomplete, and the other folders cannot complete it: %w; restore a backup, "+
+			"or export the readable values (paxos export DIR --skip-damaged), and import them into a new cluster", s.dir, s.locatedChunk(n, damage))
+	}
 	return fmt.Errorf("the list in %s is incomplete: %w; get it from running servers (paxos repair rebuild DIR --cluster FILE), "+
 		"a backup or another folder, or export the readable values (paxos export DIR --skip-damaged)", s.dir, s.locatedChunk(n, damage))
 }

@@ -86,7 +86,7 @@ func (s *Store) fail(doing string, err error) error {
 	err = Denied(wrapDiskFull(classify(err), s.dir), s.dir)
 	switch {
 	case errors.Is(err, wal.ErrCorrupt):
-		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, s.dir, displacedRemedy)
+		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, s.dir, datadir.DisplacedRemedy)
 	case errors.Is(err, ErrCorrupt):
 		err = fmt.Errorf("%s: %w: store %s closed", doing, err, s.dir)
 	case errors.Is(err, ErrDiskFull), errors.Is(err, fs.ErrPermission):

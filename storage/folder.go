@@ -16,9 +16,6 @@ import (
 // Writes and syncs of an open file succeed after the file was deleted, but no later start finds
 // the data. So what a store reports is durable (rule 1) only while its files have their names.
 
-// displacedRemedy is the remedy for a store that has ended because a file is no longer in place.
-const displacedRemedy = "if a file was moved, move it back; otherwise " + datadir.Remedy
-
 // openedFile is a file or folder as it was when the store was opened.
 type openedFile struct {
 	path string
@@ -45,7 +42,7 @@ func (s *Store) rememberFiles() {
 // A sleeping group calls it when it wakes.
 func (s *Store) CheckFolder() error {
 	if path := s.displacedFile(); path != "" {
-		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open; %s", ErrCorrupt, path, displacedRemedy))
+		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open; %s", ErrCorrupt, path, datadir.DisplacedRemedy))
 	}
 	if err := s.log.CheckNames(); err != nil {
 		return s.fail("check the files of the log", err)

@@ -57,7 +57,7 @@ func TestAMissingLogIsNamedAndNotCreated(t *testing.T) {
 				must(t, os.Mkdir(log, 0o700))
 			}
 			_, _, err = Open(o)
-			if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), log+" is missing") || !strings.Contains(err.Error(), datadir.Remedy) {
+			if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "the log is missing, "+log) || !strings.Contains(err.Error(), datadir.Remedy) {
 				t.Error(err)
 			}
 			if files, err := os.ReadDir(log); len(files) > 0 || (err == nil) != mountPoint {

@@ -210,7 +210,7 @@ func (s *Store) identify(o Options) (err error) {
 func (s *Store) refuseMissingLog() error {
 	files, err := wal.Files(s.fs, s.logDir())
 	if err == nil && len(files) == 0 || isAbsent(err) {
-		return fmt.Errorf("%w: the log in %s is missing: if it has a volume of its own, mount that", ErrCorrupt, s.logDir())
+		return fmt.Errorf("%w: the log is missing, %s has no segment: if it has a volume of its own, mount that", ErrCorrupt, s.logDir())
 	}
 	return err
 }

@@ -20,6 +20,8 @@ const (
 
 	// Remedy is the remedy for a store that cannot take part.
 	Remedy = "keep the folder, and " + Rebuild + "; " + WithoutMajority + " (docs/reference/recovery.md)"
+	// DisplacedRemedy is the remedy for a store that has ended because a file is no longer in place.
+	DisplacedRemedy = "if a file was moved, move it back; otherwise " + Remedy
 	// NoStoreRemedy is the remedy for a folder without any part of a store.
 	NoStoreRemedy = "name the right folder, or start once with " + Init + " if the cluster is new; if the store is lost, " + Rebuild
 	// NoIdentityRemedy is the remedy for a store without its identity file. It does not suggest restoring
@@ -34,7 +36,10 @@ type Reader struct {
 	phrases []string // pairs of an old and a new phrase
 }
 
-const withoutAcceptors = "if no majority of the acceptors can run, 'paxos export' the list, and send it to a new cluster with 'paxos client'"
+const (
+	withoutAcceptors = "if no majority of the acceptors can run, 'paxos export' the list, and send it to a new cluster with 'paxos client'"
+	restart          = "start it again, and it rebuilds the store"
+)
 
 var (
 	forProgram  = Reader{[]string{Init, "Options.Init", Rebuild, "replace the node (" + Rejoin + ")"}}
@@ -52,11 +57,12 @@ var (
 	}}
 
 	// Restarting is for a node that has ended, and replaces its store at the next start.
-	Restarting = Reader{[]string{Remedy, "start it again, and it rebuilds the store"}}
+	Restarting = Reader{[]string{DisplacedRemedy, restart, Remedy, restart}}
 	// Automatic leaves the remedies out, for a node that replaces its store by itself.
 	Automatic = Reader{[]string{
 		": " + Remedy, "",
 		"; " + Remedy, "",
+		"; " + DisplacedRemedy, "",
 		", or " + Remedy, "",
 		": " + NoStoreRemedy, "",
 		"; " + NoIdentityRemedy, "",

@@ -269,7 +269,7 @@ func (a *joinFlags) address(ctx context.Context, f *cli.ListFlags, port uint16, 
 	}
 	at := slices.IndexFunc(m.Members, func(x listclient.Member) bool { return old != nil && x.ID == old.ID })
 	if at < 0 {
-		return "", m, cli.Fail(cli.ExitUsage, errors.New("--node HOST:PORT is required: the store in this folder belongs to no member of the cluster"))
+		return "", m, cli.Fail(cli.ExitUsage, errors.New("--node HOST:PORT is required: this folder has no identity of a current member"))
 	}
 	return m.Members[at].Address, m, nil
 }

@@ -70,7 +70,7 @@ func (f *cutTailFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.RecoveryFailure(err) // not a damaged store
 	}
 	if err != nil {
-		return cli.RecoveryFailure(fmt.Errorf("%w; the checkpoint is unreadable: use paxos repair rebuild", err))
+		return cli.RecoveryFailure(fmt.Errorf("%w; a cut needs an intact checkpoint and list: use paxos repair rebuild", err))
 	}
 	defer damaged.Store.Close()
 	p = damaged.Begin()
