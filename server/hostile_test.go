@@ -144,12 +144,12 @@ func TestWhatIsNoRequestIsRefused(t *testing.T) {
 		f := newTestServer(t, servertest.New(), Options{})
 		for text, want := range map[string]int{
 			"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n": 400,
-			"GET\r\n\r\n":                                                     400,
-			"GET / HTTP/9.9\r\n\r\n":                                          505,
-			"GET / HTTP/1.1\r\n\r\n":                                          400, // no Host
-			"G\x00T / HTTP/1.1\r\nHost: x\r\n\r\n":                            400,
-			"GET / HTTP/1.1\r\nHost: x\r\nA B\r\n\r\n":                        400,
-			"POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n": 400,
+			"GET\r\n\r\n":                              400,
+			"GET / HTTP/9.9\r\n\r\n":                   505,
+			"GET / HTTP/1.1\r\n\r\n":                   400, // no Host
+			"G\x00T / HTTP/1.1\r\nHost: x\r\n\r\n":     400,
+			"GET / HTTP/1.1\r\nHost: x\r\nA B\r\n\r\n": 400,
+			"POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n":                                   400,
 			"POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\nx\r\n": 400,
 			"POST /v1/list HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip\r\n\r\n":                              501,
 			"GET / HTTP/1.1\r\nHost: x\r\nA: " + strings.Repeat("x", 80<<10) + "\r\n\r\n":                       431,

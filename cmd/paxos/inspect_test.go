@@ -231,7 +231,7 @@ func TestInspectReportsWhatIsNoStore(t *testing.T) {
 		{[]string{"store", top}, cli.ExitRefused, "server-2"},
 		{[]string{"verify", filepath.Join(top, "nowhere")}, cli.ExitRefused, "no such file"},
 		{[]string{"store", filepath.Join(dir, storage.DatabaseName)}, cli.ExitRefused, "a file, not a folder"},
-		{[]string{"list", top, "--from", "x"}, cli.ExitUsage, "\"--from\" flag: invalid syntax"},
+		{[]string{"list", top, "--from", "x"}, cli.ExitUsage, "\"--from\" flag: must be a non-negative integer"},
 		{[]string{"diff", top}, cli.ExitUsage, "two folders"},
 		{[]string{"store", top, "--output", "xml"}, cli.ExitUsage, "table or json"},
 		{[]string{"wal", dir, "--from", "one"}, cli.ExitUsage, "SEGMENT:OFFSET"},

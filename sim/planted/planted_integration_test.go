@@ -14,7 +14,7 @@ func TestTheBugThatIsNamedIsInTheProgram(t *testing.T) {
 	// variable selects one.
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod":  "module tiny\n\ngo 1.26\n",
+		"go.mod":  "module tiny\n\ngo 1.27\n",
 		"main.go": "package main\n\nimport \"fmt\"\n\nfunc main() {\n\tfmt.Println(\"right\")\n}\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {

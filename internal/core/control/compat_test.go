@@ -30,12 +30,12 @@ func TestMessagesHaveTheEncodingsOfTheReleases(t *testing.T) {
 
 		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1 << 60, Length: 1}: Probe{Target: to},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1 << 60}:                        ProbeAnswer{},
-		&protocol.PreVote{Round: 1}:                                                WitnessProbe{},
-		&protocol.PreVoteResponse{Round: 1}:                                        WitnessAnswer{},
-		&protocol.PreVote{Round: math.MaxUint64}:                                   RollCall{},
-		&protocol.Promise{Ballot: ballot, From: math.MaxUint64, Pins: stores}:      Bindings{Promised: ballot, Stores: stores},
-		&protocol.Fetch{Target: to, Kind: protocol.BlobHead, Number: 8, Length: 1}: CheckpointRequest{Target: to, Through: 8},
-		&protocol.Retain{Epoch: 1, Policy: &protocol.Retention{}}:                  EnableNotes{},
+		&protocol.PreVote{Round: 1}:                                                       WitnessProbe{},
+		&protocol.PreVoteResponse{Round: 1}:                                               WitnessAnswer{},
+		&protocol.PreVote{Round: math.MaxUint64}:                                          RollCall{},
+		&protocol.Promise{Ballot: ballot, From: math.MaxUint64, Pins: stores}:             Bindings{Promised: ballot, Stores: stores},
+		&protocol.Fetch{Target: to, Kind: protocol.BlobHead, Number: 8, Length: 1}:        CheckpointRequest{Target: to, Through: 8},
+		&protocol.Retain{Epoch: 1, Policy: &protocol.Retention{}}:                         EnableNotes{},
 	} {
 		if got := m.Encode(); !reflect.DeepEqual(got, wire) {
 			t.Errorf("%T is encoded as %+v, want %+v", m, got, wire)

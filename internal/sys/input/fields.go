@@ -3,6 +3,7 @@ package input
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"io"
 )
@@ -16,27 +17,24 @@ type Field struct {
 // Fields returns all fields of a JSON object, in their order and as they are spelled. Decoding into a
 // struct would ignore the case of a name, and keep only the last of two fields with one name.
 func Fields(object []byte) (fields []Field, err error) {
-	d := json.NewDecoder(bytes.NewReader(object))
-	if first, _ := d.Token(); first != json.Delim('{') {
+	d := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	if first, _ := d.ReadToken(); first.Kind() != '{' {
 		return nil, errors.New("not an object")
 	}
-	for err == nil && d.More() {
-		var name json.Token
-		if name, err = d.Token(); err == nil {
-			var f Field
-			f.Name, _ = name.(string) // Token returns an error for any other name
-			err = d.Decode(&f.Value)
-			fields = append(fields, f)
+	token, err := d.ReadToken()
+	for err == nil && token.Kind() != '}' {
+		name := token.String()
+		var value jsontext.Value
+		if value, err = d.ReadValue(); err == nil {
+			fields = append(fields, Field{name, value.Clone()})
+			token, err = d.ReadToken()
 		}
 	}
-	if err == nil {
-		_, err = d.Token() // the closing brace
-	}
-	switch {
-	case err == io.EOF || err == io.ErrUnexpectedEOF:
+	switch bad, isMalformed := errors.AsType[*jsontext.SyntacticError](err); {
+	case errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, errors.New("the object is incomplete")
-	case err != nil:
-		return nil, err
+	case isMalformed:
+		return nil, bad.Err // without the name of the package
 	case len(bytes.TrimSpace(object[d.InputOffset():])) > 0:
 		return nil, errors.New("text follows the object")
 	}

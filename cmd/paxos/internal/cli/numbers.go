@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -36,7 +37,16 @@ type decimalValue struct{ pflag.Value }
 var leadingZeros = regexp.MustCompile(`^([+-]?)(?:0_?)+([0-9][0-9_]*)$`)
 
 func (v decimalValue) Set(text string) error {
-	return v.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	text = leadingZeros.ReplaceAllString(text, "$1$2")
+	bits, _ := strconv.Atoi(strings.TrimLeft(v.Type(), "uint")) // 0 for int and uint
+	_, err := strconv.ParseInt(text, 0, bits)
+	if strings.HasPrefix(v.Type(), "uint") {
+		_, err = strconv.ParseUint(text, 0, bits)
+	}
+	if errors.Is(err, strconv.ErrRange) {
+		return strconv.ErrRange // package pflag would say that it is no integer
+	}
+	return v.Value.Set(text)
 }
 
 // bytesValue is an integer flag that also takes the units of a SizeLimit.
