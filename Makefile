@@ -39,7 +39,7 @@ python-check: ## lint the Python files and check their types; needs pyflakes3 an
 	pyflakes3 $(PYTHON_FILES) $(PYTHON_TESTS)
 	mypy --strict --cache-dir /dev/null $(PYTHON_FILES)
 
-javascript-check: build ## lint all JavaScript, check its types, and run a client generated from openapi.yaml; needs Node 20 and npm
+javascript-check: build ## lint all JavaScript, check its types, and run a client generated from openapi.yaml; needs Node 26 and npm
 	sdk/check bin/paxos
 
 api-check: ## fail where the Go API breaks programs written against the release

@@ -38,8 +38,8 @@ jobs:
       matrix:
         stage: ${{ fromJSON(needs.stages.outputs.names) }}
     container:
-      # .ci/run installs Debian's packages, and Debian 13 is the first with Node 20.
-      image: golang:1.26-trixie
+      # .ci/run installs Debian's packages.
+      image: golang:1.27-trixie
       # The tests make namespaces and mount disks. They also kill parents, whose children need an init process.
       options: --privileged --init
     steps:
@@ -49,8 +49,7 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
-      - if: matrix.stage == 'jepsen'
-        uses: mamba-org/setup-micromamba@v2 # installs the linter
+      - uses: mamba-org/setup-micromamba@v2 # .ci/run installs Node and the linter for Clojure with it
       - run: bash .ci/run "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}

@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 330
     container: # ci.yaml has the reasons
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --privileged --init
     env:
       SOAK_DIR: /tmp/soak
@@ -25,6 +25,7 @@ jobs:
           persist-credentials: false
       - name: Let root use the runner's checkout
         run: git config --system --add safe.directory '*'
+      - uses: mamba-org/setup-micromamba@v2
       - run: bash .ci/run --install
       - run: bash .ci/soak 90m
         timeout-minutes: 300 # less than the job has, so that a hang leaves its files too

@@ -24,7 +24,7 @@ const sizeOf = (e) => ({ width: e.offsetWidth, height: e.offsetHeight });
  * @param {HTMLElement} e
  * @param {Box} box
  */
-function moveTo(e, box) {
+function moveToBox(e, box) {
   e.style.transform = `translate(${Math.round(box.x - box.width / 2)}px, ${Math.round(box.y - box.height / 2)}px)`;
 }
 

@@ -6,7 +6,7 @@ const cellText = { written: 'vote, not on disk yet', durable: 'vote on disk', de
  * Returns what a server has at an instance: a decided value, a vote, or nothing.
  * @param {Server} server
  * @param {number} instance
- * @returns {{value: string, ballot: string, how: keyof cellText}} ballot is that of its vote for the value, if it has one
+ * @returns {{value: string, ballot: string, how: keyof typeof cellText}} ballot is that of its vote for the value, if it has one
  */
 function cell(server, instance) {
   const vote = server.votes.find((v) => v.instance === instance);

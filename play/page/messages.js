@@ -113,7 +113,7 @@ class Messages {
       d.button.hidden = !box; // the stage is full
       d.detour = box?.detour;
       if (!box) continue;
-      moveTo(d.button, box);
+      moveToBox(d.button, box);
       d.button.style.opacity = m.lost ? String(1 - 0.8 * part) : '';
       d.point.setAttribute('transform', `rotate(${((Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI).toFixed(0)})`);
     }

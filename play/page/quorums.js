@@ -41,7 +41,7 @@ function showQuorums(state, cards, space) {
   const sizes = all.map((c) => sizeOf(c.callout)); // all at once: it needs a layout
   all.forEach((c, i) => {
     const box = space.take({ ...c.at(sizes[i]), ...sizes[i] });
-    if (box) moveTo(c.callout, box);
+    if (box) moveToBox(c.callout, box);
     else c.callout.remove(); // the stage is full
   });
 }

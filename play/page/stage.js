@@ -107,7 +107,7 @@ class Stage {
     const down = (height - size.height) / 2 - margin;
     cards.forEach((card, i) => {
       card.box = { x: width / 2 + across * xs[i], y: height / 2 + down * ys[i], ...size };
-      moveTo(card.root, card.box);
+      moveToBox(card.root, card.box);
     });
     for (const { a, b, line } of this.links) {
       const from = known(this.cards, a).box;

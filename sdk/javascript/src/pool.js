@@ -149,7 +149,7 @@ function nextTurn() {
 }
 
 /**
- * Reports whether the lookup of a server's name exceeds a limit. Only Node 20.16 and later can tell.
+ * Reports whether the lookup of a server's name exceeds a limit. Only Node can tell.
  * @param {string} url
  * @param {number} limit in milliseconds
  * @returns {Promise<boolean>}

@@ -44,7 +44,7 @@ export class Transport {
 
   /**
    * @param {string[]} urls
-   * @param {{token: string, attemptTimeout: number, fetch: typeof fetch}} options
+   * @param {{token: string, attemptTimeout: number, fetch: typeof globalThis.fetch}} options
    */
   constructor(urls, { token, attemptTimeout, fetch }) {
     this.servers = urls.map((url) => ({ name: withoutPassword(url), tls: url.startsWith("https:"), pool: Pool.of(fetch, url) }));
