@@ -99,6 +99,9 @@ func (f *Folder) note(detail string) {
 func (f *Folder) open() error {
 	f.stamps, f.segments = takeStamps(f.dir)
 	identityErr := f.readIdentity()
+	if errors.Is(identityErr, fs.ErrPermission) { // marks that cannot be looked up would count as those of a repair
+		return identityErr
+	}
 	pinErr := f.pin()
 	incomplete := identityErr == nil && f.stamps.identity == stamp{} // the identity is the last file of a new store
 	if f.host == nil && f.usedByOther() && (incomplete || f.judge().Interrupted()) {
