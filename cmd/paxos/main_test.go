@@ -51,6 +51,7 @@ func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer
 func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errOut bytes.Buffer
+	defer func() { out = bytes.Buffer{} }() // cobra never frees a command whose flags have completions, nor its output
 	if stdin == "" && !slices.Contains(args, "-") && !slices.Contains(args, "client") {
 		code = run(t.Context(), args, strings.NewReader(""), &out, &errOut)
 	} else {
