@@ -265,6 +265,9 @@ func TestALogOutlivesADeletedFileOfItsJournal(t *testing.T) {
 			for seed := range uint64(20) { // a power failure may keep what was not synced
 				m := newMem(t, seed)
 				l, journal := withJournal(t, options(m))
+				if seed%2 == 1 { // an idle log notices it too
+					must(t, errors.Join(journal.SyncEnd(), l.SyncEnd()))
+				}
 				must(t, m.Remove(path))
 				err := errors.Join(journal.SyncEnd(), l.SyncEnd())
 				if !errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), path) {
