@@ -1,12 +1,10 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
 	"paxos/internal/folder/datadir"
 	"paxos/vfs"
@@ -59,18 +57,13 @@ func (s *Store) CheckFolder() error {
 // displacedFile returns the path of a file that is no longer in place, or "" if there is none.
 func (s *Store) displacedFile() string {
 	for _, f := range s.opened {
-		if info, err := os.Stat(f.path); isAbsent(err) || err == nil && !os.SameFile(info, f.info) {
+		if info, err := os.Stat(f.path); datadir.IsAbsent(err) || err == nil && !os.SameFile(info, f.info) {
 			return f.path
 		}
 	}
 	path := filepath.Join(s.dir, IdentityName)
-	if _, err := s.fs.Size(path); isAbsent(err) {
+	if _, err := s.fs.Size(path); datadir.IsAbsent(err) {
 		return path
 	}
 	return ""
-}
-
-// isAbsent reports whether err means that there is nothing at a path.
-func isAbsent(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"
@@ -29,7 +30,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if err != nil || head == nil {
 		return false, nil // Open reports what else is wrong
 	}
-	if _, err := s.fs.Size(wal.SegmentPath(s.logDir(), s.last.Covers.Segment)); isAbsent(err) {
+	if _, err := s.fs.Size(wal.SegmentPath(s.logDir(), s.last.Covers.Segment)); datadir.IsAbsent(err) {
 		return false, nil // Open refuses the store anyway, so the caller need not wait for a peer
 	}
 	if inLog {

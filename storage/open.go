@@ -209,7 +209,7 @@ func (s *Store) identify(o Options) (err error) {
 // refuseMissingLog returns an error if the log has no file. Even that of a new store has one, and wal.Open would create the folder.
 func (s *Store) refuseMissingLog() error {
 	files, err := wal.Files(s.fs, s.logDir())
-	if err == nil && len(files) == 0 || isAbsent(err) {
+	if err == nil && len(files) == 0 || datadir.IsAbsent(err) {
 		return fmt.Errorf("%w: the log is missing, %s has no segment: if it has a volume of its own, mount that", ErrCorrupt, s.logDir())
 	}
 	return err

@@ -42,7 +42,7 @@ func (r Refusal) Write(dir string, store protocol.StoreID) error {
 // A damaged file refuses all that it may have refused.
 func ReadRefusal(dir string, store protocol.StoreID) (Refusal, error) {
 	text, err := readMark(vfs.OS{}, filepath.Join(dir, Refused))
-	if isAbsent(err) {
+	if IsAbsent(err) {
 		return Refusal{}, nil
 	}
 	if err != nil && !errors.Is(err, ErrCorrupt) {
@@ -63,7 +63,7 @@ func ReadRefusal(dir string, store protocol.StoreID) (Refusal, error) {
 // RemoveRefusal durably removes the Refusal of a folder, if it has one.
 func RemoveRefusal(dir string) error {
 	err := vfs.OS{}.Remove(filepath.Join(dir, Refused))
-	if isAbsent(err) {
+	if IsAbsent(err) {
 		return nil
 	}
 	return errors.Join(err, vfs.OS{}.SyncDir(dir))

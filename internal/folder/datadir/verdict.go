@@ -77,7 +77,7 @@ func Judge(fsys vfs.FS, dir string, store protocol.StoreID) Verdict {
 		switch err := s.find(fsys, dir, store); {
 		case err == nil:
 			return Verdict{s, path, s.Err(dir, store)}
-		case isAbsent(err):
+		case IsAbsent(err):
 		case s <= HalfMoved: // the files may not be one store
 			return Verdict{s, path, err}
 		default:
@@ -132,7 +132,8 @@ func readMark(fsys vfs.FS, path string) (string, error) {
 	return string(text), err
 }
 
-func isAbsent(err error) bool {
+// IsAbsent reports whether err means that there is nothing at a path.
+func IsAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
@@ -162,7 +163,7 @@ type Move struct {
 func ReadMove(fsys vfs.FS, dir string) (m Move, err error) {
 	path := filepath.Join(dir, Moved)
 	switch text, err := readMark(fsys, path); {
-	case isAbsent(err):
+	case IsAbsent(err):
 	case err != nil:
 		return m, err
 	case json.Unmarshal([]byte(text), &m) != nil:
