@@ -7,10 +7,10 @@ DURATION ?= 30m
 COUNT ?= 10000
 PYTHON_FILES = examples/*/*.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py
 PYTHON_TESTS = sdk/python/test_*.py sdk/testdata/*.py
-SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/race .ci/new-user .ci/soak .ci/fuzz .ci/model .ci/api-check .ci/portable .ci/release .ci/release-check .ci/package-check \
+SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/race .ci/new-user .ci/soak .ci/fuzz .ci/model .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check jepsen/check
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check api-check portable test integration race check fuzz model soak bench compare compare-single compare-writes compare-readers compare-bulk compare-long compare-wal compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check portable test integration race check fuzz model soak bench compare compare-single compare-writes compare-readers compare-bulk compare-long compare-wal compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -41,9 +41,6 @@ python-check: ## lint the Python files and check their types; needs pyflakes3 an
 
 javascript-check: build ## lint all JavaScript, check its types, and run a client generated from openapi.yaml; needs Node 26 and npm
 	sdk/check bin/paxos
-
-api-check: ## fail where the Go API breaks programs written against the release
-	bash .ci/api-check
 
 portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable

@@ -118,13 +118,24 @@ func sourceFiles(t *testing.T) (files []string) {
 	return files
 }
 
+// releaseRow matches a row of the table of releases, and the commit in it.
+var releaseRow = regexp.MustCompile("(?m)^\\| [0-9.]+ \\| `([0-9a-f]+)` \\|")
+
+// releaseCommits returns the commits of the releases, from the oldest on.
+func releaseCommits(t *testing.T) (commits []string) {
+	t.Helper()
+	for _, row := range releaseRow.FindAllStringSubmatch(read(t, "docs/reference/upgrade.md"), -1) {
+		commits = append(commits, row[1])
+	}
+	if len(commits) == 0 {
+		t.Fatal("docs/reference/upgrade.md has no table of releases")
+	}
+	return commits
+}
+
 // One table gives each release a number, and all other text uses that number.
 func TestOnlyOneTableNamesTheCommitsOfReleases(t *testing.T) {
-	releases := regexp.MustCompile(`(?m)^releases=\((.+?)\)`).FindStringSubmatch(read(t, ".ci/api-check"))
-	if releases == nil {
-		t.Fatal(".ci/api-check has no list of releases")
-	}
-	for commit := range strings.FieldsSeq(releases[1]) {
+	for _, commit := range releaseCommits(t) {
 		var places []string
 		for _, p := range pages(t) {
 			for _, line := range p.Lines {

@@ -23,7 +23,7 @@ func compare(t testing.TB, kind string, now []string, kept func(promised string)
 	promised := promisedOf(kind)
 	for _, name := range promised {
 		if !kept(name) {
-			t.Errorf("%s %s: users rely on it, and it is gone: bring it back, as an alias if it has another name", kind, name)
+			t.Errorf("%s %s: users rely on it, and it is gone: bring it back, or delete its line in list.txt and add an upgrade step to CHANGELOG.md", kind, name)
 		}
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(now))) {
