@@ -74,7 +74,7 @@ func inspected(t *testing.T, args ...string) (code int, out, errOut string) {
 
 func inspectCommands(dir string) [][]string {
 	var all [][]string
-	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "checkpoint", "snapshot", "verify", "stats"} {
+	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "checkpoint", "verify", "stats"} {
 		all = append(all, []string{name, dir})
 	}
 	return append(all, []string{"diff", dir, dir}, []string{"votes", dir, "--instance", "3"}, []string{"wal", dir, "--raw", "--from", "1:100", "--to", "1:500"})
@@ -264,7 +264,7 @@ func TestInspectListReportsWhatIsAboveTheCheckpoint(t *testing.T) {
 func TestInspectOfAListWithoutEntries(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "proposer-1")
 	makeStoreOf(t, dir, protocol.RoleProposer, list.Options{SessionsOnly: true})
-	for _, name := range []string{"store", "list", "snapshot", "decided"} {
+	for _, name := range []string{"store", "list", "checkpoint", "decided"} {
 		code, out, _ := inspected(t, name, dir)
 		said := strings.Contains(out, "keeps only the sessions") || name == "decided" // its votes are still in the log
 		if code != cli.ExitOK || !said || strings.Contains(out, "tail of") || strings.Contains(out, "in the list") {

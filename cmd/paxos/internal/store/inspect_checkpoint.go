@@ -12,9 +12,8 @@ import (
 
 func newInspectCheckpoint(f inspectFlags) *cobra.Command {
 	return f.command(&cobra.Command{
-		Use:     "checkpoint DIR",
-		Aliases: []string{"snapshot"},
-		Short:   "Print the checkpoint that peers fetch: head and chunks",
+		Use:   "checkpoint DIR",
+		Short: "Print the checkpoint that peers fetch: head and chunks",
 		Long: `Print the checkpoint that peers fetch: the head of the list and its chunks, with
 their sizes. The checksums cover the content, and are equal on all nodes.
 
