@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"paxos/engine/internal/apply"
-	"paxos/internal/base/founded"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/sys/httpx/response"
 	"paxos/list"
@@ -46,7 +45,7 @@ func (e *Engine) backup(ctx context.Context, out io.Writer, local bool) error {
 		return fmt.Errorf("backup: %w", err)
 	}
 	defer hold.Release()
-	of := frozen{backup.Of(head, view, apply.KeptChunks{Source: e.node}), e, hold.Image()}
+	of := frozen{backup.Of(e.Founding(), head, view, apply.KeptChunks{Source: e.node}), e, hold.Image()}
 	buffered := bufio.NewWriterSize(writerUntil{ctx, out}, 64<<10)
 	if _, err = backup.Write(buffered, protocol.RoleServer, e.identity.Cluster, time.Now(), of, nil); err != nil {
 		return err
@@ -100,11 +99,6 @@ type frozen struct {
 	engine *Engine
 	image  storage.Image
 }
-
-var _ founded.Reporter = frozen{}
-
-// Founding is for backup.Write.
-func (f frozen) Founding() protocol.FoundingID { return f.engine.Founding() }
 
 // Image implements backup.Imaged.
 func (f frozen) Image() storage.Image { return f.image }

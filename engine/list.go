@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/core/large"
 	"paxos/internal/core/section"
 	"paxos/list"
@@ -16,8 +15,6 @@ import (
 // List gives access to the replicated list of commands itself. Programs with a Machine do not need
 // it. Without a machine, the list is the state; package server serves it over HTTP.
 type List struct{ *Engine }
-
-var _ founded.Reporter = List{}
 
 // Types of the methods of List.
 type (

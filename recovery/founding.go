@@ -5,24 +5,14 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/core/meeting"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/server/listclient"
 	"paxos/storage"
 )
 
 // An equal cluster id does not show that two lists are one, and neither do equal
 // entries, which may be trimmed. That needs an equal protocol.FoundingID.
-
-var (
-	_ founded.Reporter = (*Stopped)(nil)
-	_ founded.Reporter = checkedList{}
-	_ founded.Reporter = (*backupSource)(nil)
-	_ founded.Reporter = (*fetchedSource)(nil)
-	_ founded.Reporter = (*listclient.Client)(nil) // as a Cluster and as a Target
-)
 
 // Founding returns the founding that the store belongs to, or 0 if it is unknown.
 func (s *Stopped) Founding() protocol.FoundingID { return s.founding }
@@ -35,11 +25,11 @@ func (s *backupSource) Founding() protocol.FoundingID {
 }
 
 func cardOf(s Source) meeting.Card {
-	return meeting.Card{Cluster: s.Cluster(), Founding: founded.Of(s)}
+	return meeting.Card{Cluster: s.Cluster(), Founding: s.Founding()}
 }
 
 func (j *Join) clusterCard() meeting.Card {
-	return meeting.Card{Cluster: j.cluster, Founding: founded.Of(j.Cluster)}
+	return meeting.Card{Cluster: j.cluster, Founding: j.Cluster.Founding()}
 }
 
 // checkSame returns an error if two things, which are named for people, are known to belong to two clusters.
@@ -98,7 +88,7 @@ func planEmpty(p *Plan, s Source) {
 	switch {
 	case isUnfit(s):
 		p.found("the store of this list cannot be started, so the list may differ from the cluster's")
-	case founded.Of(s) == 0:
+	case s.Founding() == 0:
 		p.found("this list has no founding id, so it may be that of another cluster with the same name")
 	default:
 		p.found("only the running servers are known to have the cluster's present history")
@@ -117,7 +107,7 @@ func createEmpty(dir string, want storage.Identity, first []protocol.Member) err
 // compares the source's founding id with its peers' when it starts. Without an id, it begins empty.
 func (r *Reissue) planList(ctx context.Context, p *Plan) error {
 	from, stopped := r.Source.(*Stopped)
-	shown := founded.Of(r.Source) != 0 || stopped && from.dir == r.Folder.dir
+	shown := r.Source.Founding() != 0 || stopped && from.dir == r.Folder.dir
 	switch {
 	case r.Want.Role == protocol.RoleServer && (!shown || isUnfit(r.Source)):
 		r.empty = true

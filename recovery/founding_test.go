@@ -17,7 +17,6 @@ import (
 
 	"paxos/engine"
 	"paxos/inspect"
-	"paxos/internal/base/founded"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
@@ -153,7 +152,7 @@ func TestAnEmptyStoreWithOtherFirstMembersIsRefused(t *testing.T) {
 	must(t, createEmpty(dir, want, []protocol.Member{{ID: 1, Address: addresses[0]}, {ID: 2, Address: addresses[1]}}))
 	e, err := engine.Start(patient(t), engine.Options{Dir: dir, Self: addresses[2], Peers: peers})
 	if err == nil {
-		_ = e.Barrier(patient(t)) // it ends with the node
+		_ = e.List().Barrier(patient(t)) // it ends with the node
 		err = e.Stop()
 	}
 	if !errors.Is(err, engine.ErrWrongStore) || !strings.Contains(err.Error(), peers[1]) {
@@ -233,7 +232,7 @@ func TestABackupKeepsItsFoundingAndANewClusterDoesNot(t *testing.T) {
 	released, err := OpenBackup(filepath.Join(fixture, "list.backup"))
 	must(t, err)
 	for _, s := range []Source{store, fresh, released} {
-		if id := founded.Of(s); id != 0x30154b439a2c3370 {
+		if id := s.Founding(); id != 0x30154b439a2c3370 {
 			t.Errorf("%s has founding %s", s.About(), id)
 		}
 		must(t, s.Close())

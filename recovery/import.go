@@ -18,6 +18,8 @@ import (
 
 // Target is the list that values are imported into; listclient.Client implements it.
 type Target interface {
+	// Founding returns the founding of the cluster, or 0 until an answer has reported it.
+	Founding() protocol.FoundingID
 	OpenSession(ctx context.Context, nonce [16]byte) (listclient.Session, error)
 	AppendIn(ctx context.Context, session, first uint64, values []value.Value) ([]uint64, error)
 }

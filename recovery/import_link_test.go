@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -16,6 +17,8 @@ type slowTarget struct {
 	list    []string
 	longest time.Duration // of the requests
 }
+
+func (*slowTarget) Founding() protocol.FoundingID { return 0 }
 
 func (*slowTarget) OpenSession(context.Context, [16]byte) (listclient.Session, error) {
 	return listclient.Session{ID: 1}, nil

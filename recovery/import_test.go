@@ -37,6 +37,8 @@ func newFakeTarget(seed uint64) *fakeTarget {
 
 func (f *fakeTarget) fails() bool { return !f.reliable && f.random.IntN(3) == 0 }
 
+func (*fakeTarget) Founding() protocol.FoundingID { return 0 }
+
 func (f *fakeTarget) OpenSession(_ context.Context, nonce [16]byte) (listclient.Session, error) {
 	if f.fails() {
 		return listclient.Session{}, errLost

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/base/founded"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
@@ -71,9 +70,9 @@ func (m *Import) save() error {
 // checkTarget returns an error for the wrong cluster, before anything is sent or awaited.
 func (m *Import) checkTarget(ctx context.Context) error {
 	// A new client learns its founding from an answer.
-	mustAsk := m.Journal.Founding != "" && founded.Of(m.Target) == 0
+	mustAsk := m.Journal.Founding != "" && m.Target.Founding() == 0
 	if m.Journal.Session != 0 && !mustAsk {
-		return m.Journal.bind(founded.Of(m.Target))
+		return m.Journal.bind(m.Target.Founding())
 	}
 	_, err := m.open(ctx, m.Journal.Nonce)
 	return err
@@ -114,7 +113,7 @@ func (m *Import) open(ctx context.Context, hexNonce string) (session uint64, err
 		return 0, fmt.Errorf("open a session: %w", err)
 	}
 	m.uplink.Answered(0, time.Since(began))
-	return s.ID, m.Journal.bind(founded.Of(m.Target))
+	return s.ID, m.Journal.bind(m.Target.Founding())
 }
 
 // nextPart returns how many of the values suit the link, at least one, and their size.

@@ -23,6 +23,8 @@ import (
 
 // Cluster is a running cluster of list servers; listclient.Client implements it.
 type Cluster interface {
+	// Founding returns the founding of the cluster, or 0 until an answer has reported it.
+	Founding() protocol.FoundingID
 	Members(ctx context.Context) (listclient.Membership, error)
 	AddMember(ctx context.Context, address string) (listclient.Membership, error)
 	RemoveMember(ctx context.Context, id protocol.NodeID) (listclient.Membership, error)

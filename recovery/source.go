@@ -9,7 +9,6 @@ import (
 	"os"
 	"time"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
 	"paxos/list"
@@ -25,6 +24,8 @@ type Source interface {
 	// About describes the source for people.
 	About() string
 	Cluster() protocol.ClusterID
+	// Founding returns the founding that the list belongs to, or 0 if it is unknown.
+	Founding() protocol.FoundingID
 	// Role is the role that the list comes from. The entries of servers are values; those of the
 	// multicast roles are lines as clients sent them.
 	Role() protocol.Role
@@ -55,7 +56,7 @@ type Fetcher func(ctx context.Context, out io.Writer) error
 func create(dir string, want storage.Identity, from Source) error {
 	c, err := from.Contents(from.Head(), from.Images().Newest)
 	if err == nil {
-		c.Founding = founded.Of(from)
+		c.Founding = from.Founding()
 		_, err = storage.Create(storage.Options{Dir: dir, Want: want}, c)
 	}
 	return errors.Join(err, from.Close())

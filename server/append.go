@@ -161,11 +161,7 @@ func (x *exchange) submit(ctx context.Context, req appendRequest) ([]node.Placed
 	}
 	switch {
 	case req.atomic:
-		atomic, ok := x.s.engine.(atomicAppender)
-		if !ok {
-			return nil, fmt.Errorf("%w: this server's engine has no atomic appends", node.ErrUnsupported)
-		}
-		return atomic.AppendAtomic(ctx, node.Atomic{Session: req.session, First: req.first, IfLength: req.ifLength}, x.payloads)
+		return x.s.engine.AppendAtomic(ctx, node.Atomic{Session: req.session, First: req.first, IfLength: req.ifLength}, x.payloads)
 	case req.session != 0:
 		return x.s.engine.AppendIn(ctx, req.session, req.first, x.payloads)
 	}

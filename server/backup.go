@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/founded"
 	"paxos/internal/sys/httpx/connections"
 	"paxos/protocol"
 	"paxos/recovery/backup"
@@ -18,12 +17,6 @@ const pathBackup = "/v1/backup"
 
 // typeBackup is the content type of a backup.
 var typeBackup = []string{"application/octet-stream"}
-
-// holder is implemented by an Engine whose list can be trimmed.
-type holder interface {
-	// Hold keeps the chunks of all later Views readable until release is called.
-	Hold() (release func())
-}
 
 // backup handles GET /v1/backup. It sends the list as of one moment, in
 // the format of package backup. A linearizable backup contains everything
@@ -46,15 +39,13 @@ func (x *exchange) backup() error {
 		return err
 	}
 	defer cancel()
-	if h, ok := x.s.engine.(holder); ok {
-		defer h.Hold()()
-	}
+	defer x.s.engine.Hold()()
 	cluster := x.s.engine.Status().Cluster
 	head, view, err := x.s.engine.Snapshot(ctx)
 	if err != nil {
 		return err
 	}
-	source := yieldingList{foundedList: foundedList{Source: backup.Of(head, view, x.s.engine), id: founded.Of(x.s.engine)}, s: x.s}
+	source := yieldingList{Source: backup.Of(x.s.engine.Founding(), head, view, x.s.engine), s: x.s}
 	// Large values can leave many trimmed chunks, which Write reads first. Clients wait only briefly for the header.
 	if view.Front().First > 0 && view.Values() < view.Length() {
 		if err := cmp.Or(x.sendAs(typeBackup, nil), http.NewResponseController(x.w).Flush()); err != nil {
@@ -73,7 +64,7 @@ func (x *exchange) backup() error {
 
 // yieldingList is the source of a backup whose compression gives way to appends.
 type yieldingList struct {
-	foundedList
+	backup.Source
 	s *Server
 }
 

@@ -12,7 +12,7 @@ import (
 
 // sinceCaughtUp returns how long ago this server was last caught up, or started if it never was.
 func (s *Server) sinceCaughtUp() time.Duration {
-	if stale := s.stale(); stale >= 0 {
+	if stale := s.engine.Stale(); stale >= 0 {
 		return stale
 	}
 	return time.Since(s.started)

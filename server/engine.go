@@ -10,7 +10,7 @@ import (
 )
 
 // Engine is the replicated list as seen by a member of the
-// cluster: a node.Server. All methods are safe for concurrent use.
+// cluster: an engine.List. All methods are safe for concurrent use.
 //
 // Errors are those of package node. If ctx ends first, the error wraps
 // node.ErrUnknown if the command may still be applied, otherwise ctx's error.
@@ -23,6 +23,16 @@ type Engine interface {
 	// AppendIn is Append within a session: the payloads have consecutive sequence
 	// numbers from first on. Payloads that were applied before keep their positions.
 	AppendIn(ctx context.Context, s protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, error)
+	// AppendAtomic appends all payloads at once, or none; see node.Server.AppendAtomic.
+	AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]node.Placed, error)
+	// LastApplied returns the last sequence number of a session that was applied here.
+	LastApplied(ctx context.Context, s protocol.SessionID) (protocol.Seq, error)
+	// StoreValue stores the data of a value that is longer than an entry, and returns the payload to append in its place.
+	StoreValue(ctx context.Context, value []byte) (reference []byte, err error)
+	// Trim drops the values below an index, and returns the index of the first retained value.
+	Trim(ctx context.Context, before uint64) (first uint64, err error)
+	// SetRetention replaces the policy by which the list is trimmed.
+	SetRetention(ctx context.Context, policy protocol.Retention) error
 	// Barrier returns once a View includes everything that
 	// any server acknowledged before the call (rule 12).
 	Barrier(ctx context.Context) error
@@ -36,10 +46,16 @@ type Engine interface {
 	Applied() protocol.Instance
 	// Chunk returns the encoded chunk n, which a View no longer holds. The caller owns the bytes.
 	Chunk(n uint64) ([]byte, error)
+	// Hold keeps the chunks of all later Views readable until release is called.
+	Hold() (release func())
 	// Changed returns a channel that is closed once the list has grown since the call.
 	Changed() <-chan struct{}
 
 	Status() node.Status
+	// Stale returns Status().Stale without the cost of a full Status. Local reads use it.
+	Stale() time.Duration
+	// Founding returns the id of the cluster's founding, or 0 while it is unknown.
+	Founding() protocol.FoundingID
 	// Figures returns the data for monitoring, and false if there is none yet.
 	Figures() (node.Figures, bool)
 	// Transfer transfers leadership to a member, or to any other member if to is 0. An
@@ -52,40 +68,14 @@ type Engine interface {
 	AddMember(ctx context.Context, address string) error
 	RemoveMember(ctx context.Context, id protocol.NodeID) error
 	ReplaceMember(ctx context.Context, id protocol.NodeID, address string) error
-	// Failed returns a channel that is closed when the engine has ended.
-	Failed() <-chan struct{}
-}
-
-// staleReporter is implemented by an Engine that can return
-// Status().Stale without the cost of a full Status. Local reads use it.
-type staleReporter interface {
-	Stale() time.Duration
-}
-
-// atomicAppender is implemented by an Engine that can append payloads all at once; see node.Server.AppendAtomic.
-type atomicAppender interface {
-	AppendAtomic(ctx context.Context, a node.Atomic, payloads [][]byte) ([]node.Placed, error)
-}
-
-// sessionReader is implemented by an Engine that can report how far a session is.
-type sessionReader interface {
-	// LastApplied returns the last sequence number of a session that was applied here.
-	LastApplied(ctx context.Context, s protocol.SessionID) (protocol.Seq, error)
-}
-
-// kindChanger is implemented by an Engine whose cluster can have members of other kinds.
-type kindChanger interface {
 	// AddMemberAs is AddMember for a member of any kind. It returns the member.
 	AddMemberAs(ctx context.Context, address string, kind protocol.MemberKind) (node.Member, error)
 	// PromoteMember makes a learner a member that votes once it has caught up. It is idempotent.
 	PromoteMember(ctx context.Context, id protocol.NodeID) error
-}
-
-// forcedRemover is implemented by an Engine whose RemoveMember
-// requires a reachable, up-to-date majority of the remaining voters.
-type forcedRemover interface {
-	// ForceRemoveMember is RemoveMember without that requirement.
+	// ForceRemoveMember is RemoveMember without the check for a reachable, up-to-date majority of the remaining voters.
 	ForceRemoveMember(ctx context.Context, id protocol.NodeID) error
+	// Done returns a channel that is closed when the engine has ended.
+	Done() <-chan struct{}
 }
 
 // PeerStatus is the state of the transport's connection to a peer.

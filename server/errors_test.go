@@ -218,7 +218,7 @@ func (m *membership) Status() node.Status {
 	return st
 }
 
-func TestMembersCanBeChangedWhereTheEngineCan(t *testing.T) {
+func TestMembersCanBeChanged(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		m := &membership{Engine: servertest.New()}
 		f := newTestServer(t, nil, Options{Engine: m})
@@ -285,8 +285,6 @@ func TestALearnerIsAddedAndPromoted(t *testing.T) {
 		}
 		f.equal(f.post("/v1/members", `{"add": "h:1", "kind": "learner"}`), want(`{"id":2,"address":"h:1","voter":false,"kind":"learner"}`))
 		f.equal(f.post("/v1/members", `{"promote": 2}`), want(`{"id":2,"address":"h:1","voter":true}`))
-		old := newTestServer(t, nil, Options{Engine: struct{ Engine }{servertest.New()}})
-		old.fails("POST", "/v1/members", `{"promote": 1}`, 409, "conflict", "not_done", "only members that vote")
 	})
 }
 

@@ -1,17 +1,5 @@
 package server
 
-import (
-	"paxos/internal/base/founded"
-	"paxos/node"
-	"paxos/protocol"
-	"paxos/recovery/backup"
-)
-
-var (
-	_ founded.Reporter = (*node.Server)(nil) // as an Engine
-	_ founded.Reporter = foundedList{}
-)
-
 // headerFounding is like headerCluster, with the id of the cluster's founding. A server that does not know it sends none.
 const headerFounding = "Paxos-Founding"
 
@@ -20,7 +8,7 @@ func (s *Server) founding() []string {
 	if known := s.foundingValue.Load(); known != nil {
 		return *known
 	}
-	id := founded.Of(s.engine)
+	id := s.engine.Founding()
 	if id == 0 {
 		return nil
 	}
@@ -53,11 +41,3 @@ func (s *Server) checkFounding(expected string) error {
 	}
 	return nil
 }
-
-// foundedList is a list whose backup records its founding.
-type foundedList struct {
-	backup.Source
-	id protocol.FoundingID
-}
-
-func (l foundedList) Founding() protocol.FoundingID { return l.id }

@@ -56,8 +56,7 @@ func (g *gapFinder) forget(session protocol.SessionID) {
 // awaitPredecessors returns when the earlier numbers of a request's session are applied, or
 // in flight at this server. The request has count values. It returns node.ErrOutOfTurn for a gap.
 func (s *Server) awaitPredecessors(ctx context.Context, req appendRequest, count int) error {
-	sessions, ok := s.engine.(sessionReader)
-	if !ok || req.session == 0 || s.gaps.pass(req, count, 0) {
+	if req.session == 0 || s.gaps.pass(req, count, 0) {
 		return nil
 	}
 	wait := gapTime
@@ -71,7 +70,7 @@ func (s *Server) awaitPredecessors(ctx context.Context, req appendRequest, count
 				return err
 			}
 		}
-		applied, err := sessions.LastApplied(ctx, req.session)
+		applied, err := s.engine.LastApplied(ctx, req.session)
 		switch {
 		case err != nil || s.gaps.pass(req, count, applied):
 			return err

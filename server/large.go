@@ -24,13 +24,6 @@ const largePieceBytes = 128 << 10
 // a batch in memory. The further ones are stored like large values. Only a raised Limits.ValueBytes allows such a body.
 const batchInlineBytes = 3 << 20
 
-// valueStorer is implemented by an Engine that takes values that are longer than an entry.
-type valueStorer interface {
-	// StoreValue stores the data of a value, and returns the payload to append in its place.
-	StoreValue(ctx context.Context, value []byte) (reference []byte, err error)
-	sessionReader
-}
-
 // storeLarge replaces the large values in x.payloads by references to their data.
 func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error) {
 	inline := 0
@@ -39,12 +32,8 @@ func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error
 			inline += len(value)
 			continue
 		}
-		storer, ok := x.s.engine.(valueStorer)
-		if !ok {
-			return tooLarge("this server's engine takes values of up to %d bytes", protocol.MaxPayload)
-		}
 		if req.session != 0 {
-			last, err := storer.LastApplied(ctx, req.session)
+			last, err := x.s.engine.LastApplied(ctx, req.session)
 			if err != nil {
 				return err
 			}
@@ -53,7 +42,7 @@ func (x *exchange) storeLarge(ctx context.Context, req appendRequest) (err error
 				continue
 			}
 		}
-		if x.payloads[i], err = storer.StoreValue(ctx, value); err != nil {
+		if x.payloads[i], err = x.s.engine.StoreValue(ctx, value); err != nil {
 			f := failureOf(err)
 			if f.Outcome != notDone { // of the data, which is not a value yet
 				return unavailable("%v", err)

@@ -75,21 +75,14 @@ func refused(err error) error {
 }
 
 func (c memberChange) apply(ctx context.Context, engine Engine) error {
-	if c.kind != "" || c.promote != 0 {
-		e, ok := engine.(kindChanger)
-		switch {
-		case !ok:
-			return errors.New("this engine has only members that vote")
-		case c.promote != 0:
-			return e.PromoteMember(ctx, c.promote)
-		}
-		_, err := e.AddMemberAs(ctx, c.add, c.kind)
-		return err
-	}
-	if e, ok := engine.(forcedRemover); ok && c.force {
-		return e.ForceRemoveMember(ctx, c.remove)
-	}
 	switch {
+	case c.promote != 0:
+		return engine.PromoteMember(ctx, c.promote)
+	case c.kind != "":
+		_, err := engine.AddMemberAs(ctx, c.add, c.kind)
+		return err
+	case c.force:
+		return engine.ForceRemoveMember(ctx, c.remove)
 	case c.remove != 0:
 		return engine.RemoveMember(ctx, c.remove)
 	case c.replace != 0:

@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"paxos/internal/core/large"
 	"paxos/list"
@@ -146,7 +145,7 @@ func (x *exchange) observe(q url.Values) (st listState, err error) {
 	switch level := q.Get("consistency"); level {
 	case "local":
 		h["Paxos-Consistency"] = []string{"local"}
-		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(knownMillis(x.s.stale()), 10)}
+		h["Paxos-Stale-Ms"] = []string{strconv.FormatInt(knownMillis(x.s.engine.Stale()), 10)}
 	case "", "linearizable":
 		if err := x.barrier(q); err != nil {
 			return st, err
@@ -179,14 +178,6 @@ func (x *exchange) barrier(q url.Values) error {
 	defer cancel()
 	x.s.metrics.barriers.Inc()
 	return x.s.engine.Barrier(ctx)
-}
-
-// stale returns how long ago this server was last caught up. It is negative if it never was.
-func (s *Server) stale() time.Duration {
-	if e, ok := s.engine.(staleReporter); ok {
-		return e.Stale()
-	}
-	return s.engine.Status().Stale
 }
 
 // length handles GET /v1/list/length.

@@ -13,14 +13,6 @@ import (
 	"paxos/server/listclient"
 )
 
-// trimmer is implemented by an Engine whose list can be trimmed.
-type trimmer interface {
-	// Trim drops the values below an index, and returns the index of the first retained value.
-	Trim(ctx context.Context, before uint64) (first uint64, err error)
-	// SetRetention replaces the policy by which the list is trimmed.
-	SetRetention(ctx context.Context, policy protocol.Retention) error
-}
-
 // trim handles POST /v1/trim.
 func (x *exchange) trim() error {
 	var s jsonscan.Scanner
@@ -32,8 +24,8 @@ func (x *exchange) trim() error {
 		return bad(`expected "before", the index of the first value to keep`)
 	}
 	var first uint64
-	err := x.withTrimmer(func(ctx context.Context, t trimmer) (err error) {
-		first, err = t.Trim(ctx, before)
+	err := x.changeFront(func(ctx context.Context) (err error) {
+		first, err = x.s.engine.Trim(ctx, before)
 		return err
 	})
 	if err != nil {
@@ -81,7 +73,7 @@ func (x *exchange) setRetention() error {
 	if hasFirst && fields == 1 { // probably meant as a trim, but it would remove all limits
 		return bad(`"first" cannot be set: to drop values, post {"before": INDEX} to /v1/trim; to remove all limits, post {}`)
 	}
-	if err := x.withTrimmer(func(ctx context.Context, t trimmer) error { return t.SetRetention(ctx, policy) }); err != nil {
+	if err := x.changeFront(func(ctx context.Context) error { return x.s.engine.SetRetention(ctx, policy) }); err != nil {
 		return err
 	}
 	return x.replyRetention(x.s.engine.View().Front())
@@ -94,18 +86,14 @@ func (x *exchange) replyRetention(front list.Front) error {
 	}{listclient.Retention(front.Policy), front.First})
 }
 
-// withTrimmer calls change with the request's time limit, and returns the failure for its error.
-func (x *exchange) withTrimmer(change func(context.Context, trimmer) error) error {
+// changeFront calls change with the request's time limit, and returns the failure for its error.
+func (x *exchange) changeFront(change func(context.Context) error) error {
 	ctx, cancel, err := x.waitingOnly()
 	if err != nil {
 		return err
 	}
 	defer cancel()
-	t, ok := x.s.engine.(trimmer)
-	if !ok {
-		return refused(errors.New("this server's engine cannot trim its list"))
-	}
-	if err := change(ctx, t); err != nil {
+	if err := change(ctx); err != nil {
 		return refused(err)
 	}
 	return nil

@@ -118,9 +118,6 @@ func TestRefusalsNameTheWayOut(t *testing.T) {
 		f.fails("POST", "/v1/list", `{"value": 1}`, 507, "no_space", notDone, "paxos trim")
 		f.fails("POST", "/v1/trim", `{"before": 0}`, 409, "conflict", notDone, "upgrade member 3")
 		f.fails("POST", "/v1/retention", `{}`, 409, "conflict", notDone, "upgrade member 3")
-
-		released := newTestServer(t, nil, Options{Engine: struct{ Engine }{servertest.New()}})
-		released.fails("POST", "/v1/trim", `{"before": 0}`, 409, "conflict", notDone, "cannot trim")
 	})
 }
 

@@ -176,7 +176,7 @@ func (s *Server) drain() {
 	s.log.Info("draining before the stop", "duration", s.limits.Drain.String())
 	select {
 	case <-time.After(s.limits.Drain):
-	case <-s.engine.Failed():
+	case <-s.engine.Done():
 	}
 }
 
@@ -259,12 +259,9 @@ type Limits struct {
 	CacheBytes int // cache for the chunks that must be read whole; 8 MiB, or 40 MiB if ValueBytes is raised
 
 	// ValueBytes is the size of a value that can be appended, as JSON text, from 16 KiB to MaxValueBytes.
-	// Raise it only when all servers run a release that has this field. It needs an Engine with
-	// StoreValue and LastApplied, like engine.List. Values of all sizes can be read; 16 KiB
+	// Raise it only when all servers run a release that has this field.
+	// Values of all sizes can be read; 16 KiB
 	ValueBytes int
-
-	// Deprecated: use MaxStale.
-	InStep time.Duration
 }
 
 func (l Limits) withDefaults() Limits {
@@ -289,7 +286,7 @@ func (l Limits) withDefaults() Limits {
 	l.Wait = cmp.Or(l.Wait, 10*time.Second)
 	l.MaxWait = cmp.Or(l.MaxWait, time.Minute)
 	l.Alive = cmp.Or(l.Alive, 2*time.Second)
-	l.MaxStale = cmp.Or(l.MaxStale, l.InStep, health.MaxStale)
+	l.MaxStale = cmp.Or(l.MaxStale, health.MaxStale)
 	l.Shutdown = cmp.Or(l.Shutdown, 5*time.Second)
 	l.CacheBytes = cmp.Or(l.CacheBytes, 8<<20)
 	return l

@@ -206,7 +206,7 @@ func TestASessionAppendsOnceAndInOrder(t *testing.T) {
 		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3]}`), `{"indexes": [2,3], "instance": 7}`)
 		f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
 		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 9}`)
-		f.fails("POST", "/v1/list", `{"client": 2, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 after 4")
+		f.fails("POST", "/v1/list", `{"client": 2, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 leaves a gap: the next seq of the session is 5")
 		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session 99")
 		values := strings.TrimSuffix(strings.Repeat("0,", 1000), ",")
 		for _, seq := range []int{2, 1002} {

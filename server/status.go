@@ -22,7 +22,7 @@ func (x *exchange) status() error {
 	}
 	f, known := x.s.figures() // unlike Status, it does not wait for a loop that is stuck
 	st := f.Status
-	if !known || isClosed(x.s.engine.Failed()) {
+	if !known || isClosed(x.s.engine.Done()) {
 		st = x.s.engine.Status()
 	}
 	return x.replyJSON(listclient.Status{
@@ -110,7 +110,7 @@ func isClosed(c <-chan struct{}) bool {
 // Healthy returns the reason why the process cannot work, or nil if
 // it can. GET /healthz reports the same, here and on other listeners.
 func (s *Server) Healthy() error {
-	if isClosed(s.engine.Failed()) {
+	if isClosed(s.engine.Done()) {
 		return errors.New("the server has failed")
 	}
 	return metrics.Source(s.engine.Figures).Health()
@@ -126,7 +126,7 @@ func (x *exchange) health() error {
 
 // ready handles GET /readyz, which reports whether this server can answer requests.
 func (x *exchange) ready() error {
-	if isClosed(x.s.engine.Failed()) {
+	if isClosed(x.s.engine.Done()) {
 		return unavailable("the server has failed")
 	}
 	f, known := x.s.figures()

@@ -126,7 +126,7 @@ func (x *exchange) follow(from uint64) error {
 			return nil
 		case <-x.s.stopping:
 			return nil
-		case <-x.s.engine.Failed():
+		case <-x.s.engine.Done():
 			return nil
 		}
 	}

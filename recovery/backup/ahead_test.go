@@ -34,7 +34,7 @@ func (r *reusing) Chunk(n uint64) ([]byte, error) {
 
 func TestChunksThatAreCompressedAheadGiveTheSameBackup(t *testing.T) {
 	s, durable := grown(t, 40_000)
-	source := Of(s.AppendHead(nil), s.View(), durable)
+	source := Of(0, s.AppendHead(nil), s.View(), durable)
 	raw := &reusing{Source: source}
 	if !bytes.Equal(write(t, raw), write(t, source)) {
 		t.Error("the backups differ")
@@ -47,7 +47,7 @@ func TestChunksThatAreCompressedAheadGiveTheSameBackup(t *testing.T) {
 func TestADamagedChunkIsReportedInItsTurnAndFailsTheEnd(t *testing.T) {
 	s, durable := grown(t, 10_000)
 	durable[3][20] ^= 1
-	file := write(t, Of(s.AppendHead(nil), s.View(), durable))
+	file := write(t, Of(0, s.AppendHead(nil), s.View(), durable))
 	r, err := NewReader(bytes.NewReader(file))
 	must(t, err)
 	for range 3 {

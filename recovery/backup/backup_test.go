@@ -59,7 +59,7 @@ func made(t testing.TB, entries int) []byte {
 	t.Helper()
 	s, durable := grown(t, entries)
 	var out bytes.Buffer
-	_, err := Write(&out, protocol.RoleServer, 77, time.UnixMilli(1_700_000_000_123), Of(s.AppendHead(nil), s.View(), durable), nil)
+	_, err := Write(&out, protocol.RoleServer, 77, time.UnixMilli(1_700_000_000_123), Of(0, s.AppendHead(nil), s.View(), durable), nil)
 	must(t, err)
 	return out.Bytes()
 }
@@ -69,7 +69,7 @@ func TestABackupIsTheWholeListOfItsMoment(t *testing.T) {
 	for entries, role := range roles {
 		s, durable := grown(t, entries)
 		var out bytes.Buffer
-		h, err := Write(&out, role, 77, time.UnixMilli(1_700_000_000_123), Of(s.AppendHead(nil), s.View(), durable), nil)
+		h, err := Write(&out, role, 77, time.UnixMilli(1_700_000_000_123), Of(0, s.AppendHead(nil), s.View(), durable), nil)
 		must(t, err)
 		want := Header{Role: role, Cluster: 77, Applied: s.Applied(), Length: uint64(entries), Chunks: uint64(entries / 1024), Made: time.UnixMilli(1_700_000_000_123)}
 		if h != want {
@@ -173,11 +173,11 @@ func TestWhatCannotBeReadOrWrittenIsNoDamage(t *testing.T) {
 		t.Errorf("a disk that fails: %v", err)
 	}
 	s, durable := grown(t, 3000)
-	if _, err := Write(failing{boom}, protocol.RoleServer, 1, time.Now(), Of(s.AppendHead(nil), s.View(), durable), nil); !errors.Is(err, boom) {
+	if _, err := Write(failing{boom}, protocol.RoleServer, 1, time.Now(), Of(0, s.AppendHead(nil), s.View(), durable), nil); !errors.Is(err, boom) {
 		t.Errorf("a disk that fails: %v", err)
 	}
 	s, _ = grown(t, 5000)
-	if _, err := Write(io.Discard, protocol.RoleServer, 1, time.Now(), Of(s.AppendHead(nil), s.View(), failing{boom}), nil); !errors.Is(err, boom) {
+	if _, err := Write(io.Discard, protocol.RoleServer, 1, time.Now(), Of(0, s.AppendHead(nil), s.View(), failing{boom}), nil); !errors.Is(err, boom) {
 		t.Errorf("a store that fails: %v", err)
 	}
 }
@@ -186,7 +186,7 @@ func TestWhatCannotBeReadOrWrittenIsNoDamage(t *testing.T) {
 func TestNothingIsWrittenAfterAFailedWrite(t *testing.T) {
 	s, durable := grown(t, 3000)
 	out := new(failingOnce)
-	_, err := Write(out, protocol.RoleServer, 1, time.Now(), Of(s.AppendHead(nil), s.View(), durable), nil)
+	_, err := Write(out, protocol.RoleServer, 1, time.Now(), Of(0, s.AppendHead(nil), s.View(), durable), nil)
 	if !errors.Is(err, io.ErrShortWrite) || out.writes != 1 {
 		t.Errorf("%v after %d writes, want the error of the only one", err, out.writes)
 	}
@@ -276,6 +276,8 @@ type stored struct {
 	chunkMap
 }
 
+func (s stored) Founding() protocol.FoundingID { return 0 }
+
 func (s stored) Head() []byte { return s.head }
 
 // A store keeps its newest chunks in the log, where they are not compressed.
@@ -290,7 +292,7 @@ func TestChunksFromTheLogAreCompressed(t *testing.T) {
 		durable[n] = slices.Concat(before, raw, after)
 	}
 	var out bytes.Buffer
-	_, err := Write(&out, protocol.RoleServer, 77, time.UnixMilli(1_700_000_000_123), Of(s.AppendHead(nil), s.View(), durable), nil)
+	_, err := Write(&out, protocol.RoleServer, 77, time.UnixMilli(1_700_000_000_123), Of(0, s.AppendHead(nil), s.View(), durable), nil)
 	must(t, err)
 	if want := made(t, entries); !bytes.Equal(out.Bytes(), want) {
 		t.Errorf("the backup has %d bytes, that of compressed chunks %d", out.Len(), len(want))
@@ -311,7 +313,7 @@ func TestTheCompressionOfAChunkGivesWayAfterEachSection(t *testing.T) {
 	closed := list.Closed{Entries: []protocol.Extract{{Block: raw}}}
 	before, after := closed.Frame()
 	durable[0] = slices.Concat(before, raw, after)
-	source := &yielding{Source: Of(s.AppendHead(nil), s.View(), durable)}
+	source := &yielding{Source: Of(0, s.AppendHead(nil), s.View(), durable)}
 	write(t, source)
 	if calls := source.calls.Load(); calls < 16 {
 		t.Errorf("%d pauses in a chunk of 1 MB", calls)

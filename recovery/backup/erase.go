@@ -99,6 +99,8 @@ func (s *erasingSource) trimmed(e list.Entry) bool {
 	return e.Index < s.end
 }
 
+func (s *erasingSource) Founding() protocol.FoundingID { return s.from.Founding() }
+
 func (s *erasingSource) Head() []byte { return s.head }
 
 func (s *erasingSource) Chunk(n uint64) ([]byte, error) {

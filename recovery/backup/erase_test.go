@@ -29,7 +29,7 @@ func storeLarge(s *list.State, value []byte) []byte {
 
 func trimAndWrite(out io.Writer, s *list.State, before uint64) error {
 	s.Apply(s.Applied()+1, protocol.Value(nil).AppendRetain(&protocol.Retain{Before: before}), &protocol.Effects{})
-	_, err := Write(out, protocol.RoleServer, 77, time.Now(), Of(s.AppendHead(nil), s.View(), nil), nil)
+	_, err := Write(out, protocol.RoleServer, 77, time.Now(), Of(0, s.AppendHead(nil), s.View(), nil), nil)
 	return err
 }
 

@@ -34,7 +34,7 @@ func withImage(t testing.TB, entries int, index uint64) imaged {
 	_, older = grown(t, entries)
 	chunks := chunkMap{}
 	for n := index / protocol.ChunkEntries; n < uint64(entries/protocol.ChunkEntries); n++ {
-		data, err := Of(nil, view, older).Chunk(n)
+		data, err := Of(0, nil, view, older).Chunk(n)
 		must(t, err)
 		chunks[n] = bytes.Clone(data)
 	}

@@ -14,16 +14,17 @@ import (
 
 	"paxos/internal/base/ahead"
 	"paxos/internal/base/crc"
-	"paxos/internal/base/founded"
 	"paxos/internal/base/scratch"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
-// Source is the list of one moment. If it has a method Founding() protocol.FoundingID, the backup records the result.
+// Source is the list of one moment.
 // If it has a method GiveWay(), the goroutines that compress chunks call that often, and concurrently.
 type Source interface {
+	// Founding returns the founding that the list belongs to, or 0 if it is unknown.
+	Founding() protocol.FoundingID
 	// Head returns the head of the list, with the entries after the last chunk.
 	Head() []byte
 	// Chunk returns chunk n in the encoding of list.EncodeChunk. The bytes must
@@ -43,16 +44,19 @@ type Imaged interface {
 
 // Of returns the list of a View as a Source, with the head of the same moment. Chunks that
 // the View no longer has come from older.
-func Of(head []byte, view list.View, older list.ChunkSource) Source {
-	return &viewSource{head: head, view: view, older: older}
+func Of(founding protocol.FoundingID, head []byte, view list.View, older list.ChunkSource) Source {
+	return &viewSource{founding: founding, head: head, view: view, older: older}
 }
 
 type viewSource struct {
-	head   []byte
-	view   list.View
-	older  list.ChunkSource
-	buffer []byte // for chunks that are encoded here
+	founding protocol.FoundingID
+	head     []byte
+	view     list.View
+	older    list.ChunkSource
+	buffer   []byte // for chunks that are encoded here
 }
+
+func (v *viewSource) Founding() protocol.FoundingID { return v.founding }
 
 func (v *viewSource) Head() []byte { return v.head }
 
@@ -75,7 +79,7 @@ func Write(out io.Writer, role protocol.Role, cluster protocol.ClusterID, made t
 		Role: role, Cluster: cluster, Applied: state.Applied(), Length: state.Length(), Chunks: state.Length() / protocol.ChunkEntries,
 		Front: state.Front(), Made: time.UnixMilli(made.UnixMilli()),
 	}
-	h.Founding = founded.Of(s)
+	h.Founding = s.Founding()
 	pause := pauseOf(s)
 	imaged, _ := s.(Imaged)
 	if imaged != nil {

@@ -169,6 +169,22 @@ func (e *Engine) OpenSession(ctx context.Context, nonce protocol.Nonce) (protoco
 	return e.apply(protocol.Value(nil).AppendOpen(nonce)).Opened[0].Session, nil
 }
 
+// LastApplied implements server.Engine.
+func (e *Engine) LastApplied(_ context.Context, s protocol.SessionID) (protocol.Seq, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	last, ok := e.state.Session(s)
+	if !ok {
+		return 0, fmt.Errorf("session %d: %w", s, node.ErrExpired)
+	}
+	return last, nil
+}
+
+// StoreValue refuses every value. Tests of large values need a real engine.
+func (e *Engine) StoreValue(_ context.Context, value []byte) ([]byte, error) {
+	return nil, fmt.Errorf("%d bytes: %w", len(value), node.ErrTooLong)
+}
+
 // Trim drops the values below an index, like node.Server.Trim.
 func (e *Engine) Trim(ctx context.Context, before uint64) (first uint64, err error) {
 	if err := e.before(ctx, "Trim"); err != nil {
@@ -248,6 +264,9 @@ func (e *Engine) Chunk(n uint64) ([]byte, error) {
 	return append([]byte(nil), e.chunks[n]...), nil
 }
 
+// Hold holds nothing: a trim drops chunks at once.
+func (e *Engine) Hold() (release func()) { return func() {} }
+
 // ChunksRead returns the number of calls of Chunk.
 func (e *Engine) ChunksRead() int {
 	e.mu.Lock()
@@ -305,7 +324,17 @@ func (e *Engine) SetUnanswered(d time.Duration) {
 	e.unanswered = d
 }
 
-// SetStale sets the Stale field of Status.
+// Founding returns 0: the founding is unknown.
+func (e *Engine) Founding() protocol.FoundingID { return 0 }
+
+// Stale implements server.Engine.
+func (e *Engine) Stale() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.stale
+}
+
+// SetStale sets the result of Stale, and that field of Status.
 func (e *Engine) SetStale(d time.Duration) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -333,8 +362,8 @@ func (e *Engine) Transfer(ctx context.Context, to protocol.NodeID) error {
 	return fmt.Errorf("no member %d to lead", to)
 }
 
-// Failed implements server.Engine.
-func (e *Engine) Failed() <-chan struct{} { return e.failed }
+// Done implements server.Engine.
+func (e *Engine) Done() <-chan struct{} { return e.failed }
 
 // Fail ends the engine.
 func (e *Engine) Fail() { close(e.failed) }
@@ -388,6 +417,11 @@ func (e *Engine) RemoveMember(ctx context.Context, id protocol.NodeID) error {
 	defer e.mu.Unlock()
 	e.Members = slices.DeleteFunc(slices.Clone(e.Members), func(m node.Member) bool { return m.ID == id })
 	return nil
+}
+
+// ForceRemoveMember is RemoveMember, which checks no majority here.
+func (e *Engine) ForceRemoveMember(ctx context.Context, id protocol.NodeID) error {
+	return e.RemoveMember(ctx, id)
 }
 
 // ReplaceMember implements server.Engine.

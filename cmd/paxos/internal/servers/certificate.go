@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/engine"
-	"paxos/internal/base/founded"
 	"paxos/internal/core/section"
 	"paxos/node"
 )
@@ -185,8 +184,6 @@ type certifiedList struct {
 
 // Without this method, the server would silently read whole chunks.
 var _ section.Source = certifiedList{}
-
-var _ founded.Reporter = certifiedList{}
 
 // Figures implements server.Engine.
 func (l certifiedList) Figures() (node.Figures, bool) {
