@@ -47,7 +47,7 @@ func TestWithoutAMachineTheResultIsAnIndexThatTheViewHas(t *testing.T) {
 			if err != nil || index != uint64(n) {
 				t.Fatalf("command %d: index %v, error %v", n, index, err)
 			}
-			if length := e.View().Length(); length <= uint64(n) {
+			if length := e.List().View().Length(); length <= uint64(n) {
 				t.Fatalf("entry %d is acknowledged, but the view has only %d entries", n, length)
 			}
 		}

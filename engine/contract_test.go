@@ -19,7 +19,7 @@ func TestNothingIsDoneForAContextThatHasEnded(t *testing.T) {
 			if _, err := nodes[0].Propose(ctx, []byte("never")); !errors.Is(err, ErrNotDone) || !errors.Is(err, context.Canceled) {
 				t.Fatalf("Propose: %v", err)
 			}
-			if _, err := nodes[0].Append(ctx, [][]byte{[]byte("never")}); !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnknown) {
+			if _, err := nodes[0].List().Append(ctx, [][]byte{[]byte("never")}); !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnknown) {
 				t.Fatalf("Append: %v", err)
 			}
 			if err := nodes[0].AddMember(ctx, "127.0.0.1:1"); !errors.Is(err, context.Canceled) || errors.Is(err, ErrUnknown) {
@@ -33,7 +33,7 @@ func TestNothingIsDoneForAContextThatHasEnded(t *testing.T) {
 	})
 }
 
-func TestBehindABarrierTheMachineHasWhatWasAcknowledged(t *testing.T) {
+func TestAfterAReadTheMachineHasWhatWasAcknowledged(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := newNodes(t, 2)
 		hold := make(chan struct{})
@@ -41,8 +41,8 @@ func TestBehindABarrierTheMachineHasWhatWasAcknowledged(t *testing.T) {
 		startAll(nodes)
 		propose(t, nodes[0], "a")
 		passed := make(chan error, 1)
-		go func() { passed <- nodes[1].Barrier(patient(t)) }()
-		eventually(t, "the list has the command", func() bool { return nodes[1].View().Length() == 1 })
+		go func() { passed <- nodes[1].Read(patient(t)) }()
+		eventually(t, "the list has the command", func() bool { return nodes[1].List().View().Length() == 1 })
 		time.Sleep(time.Second)
 		select {
 		case err := <-passed:
@@ -120,7 +120,7 @@ func TestAnErrorHasOneOutcomeWhateverEndedItsContext(t *testing.T) {
 		for i, other := range []error{ErrNotDone, ErrUnknown} {
 			ctx, cancel := context.WithCancelCause(patient(t))
 			inFlight := nodes[0].Begin([]byte("a"))
-			eventually(t, "the command is in the list", func() bool { return nodes[0].View().Length() > uint64(i) })
+			eventually(t, "the command is in the list", func() bool { return nodes[0].List().View().Length() > uint64(i) })
 			cancel(fmt.Errorf("%w: another command: %w", other, ErrBusy))
 			if _, err := inFlight.Wait(ctx); !errors.Is(err, ErrUnknown) || errors.Is(err, ErrNotDone) || !errors.Is(err, ErrBusy) {
 				t.Errorf("in flight, after %v: %v", other, err)
@@ -128,7 +128,7 @@ func TestAnErrorHasOneOutcomeWhateverEndedItsContext(t *testing.T) {
 			if _, err := nodes[0].Propose(ctx, []byte("b")); !errors.Is(err, ErrNotDone) || errors.Is(err, ErrUnknown) {
 				t.Errorf("never sent, after %v: %v", other, err)
 			}
-			if _, err := nodes[0].Append(ctx, [][]byte{[]byte("b")}); errors.Is(err, ErrUnknown) {
+			if _, err := nodes[0].List().Append(ctx, [][]byte{[]byte("b")}); errors.Is(err, ErrUnknown) {
 				t.Errorf("Append, never sent, after %v: %v", other, err)
 			}
 		}
@@ -162,7 +162,7 @@ func TestAnImageThatStopCutShortIsNotKept(t *testing.T) {
 		e, err := Start(patient(t), n.options)
 		must(t, err)
 		go func() {
-			for e.Failed() != nil {
+			for {
 				if _, err := e.Propose(context.Background(), make([]byte, 8<<10)); err != nil {
 					return
 				}

@@ -254,8 +254,8 @@ func TestTheListIsTheStateWhereThereIsNoMachine(t *testing.T) {
 				t.Fatalf("proposed: %v, %v; want index %d", index, err, want)
 			}
 		}
-		if err := e.Read(patient(t)); err != nil || e.View().Length() != 3 {
-			t.Errorf("read: %v; the list has %d entries", err, e.View().Length())
+		if err := e.Read(patient(t)); err != nil || e.List().View().Length() != 3 {
+			t.Errorf("read: %v; the list has %d entries", err, e.List().View().Length())
 		}
 	})
 }

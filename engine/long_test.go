@@ -80,7 +80,7 @@ func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
 			propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
 			// Chunks go with the second image that covers them, and a node that waits for its turn might write only one.
 			for _, n := range nodes[:2] {
-				must(t, n.Barrier(patient(t)))
+				must(t, n.Read(patient(t)))
 				must(t, n.TakeImage(patient(t)))
 			}
 		}
@@ -89,7 +89,7 @@ func TestANodeFetchesAnImageOverASlowLink(t *testing.T) {
 		})
 		checkpointAfter(t, nodes[:2], func() { propose(t, nodes[0], string(longCommand(1, MaxLargeCommand))) })
 		nodes[2].start()
-		down.await(t, 3*MaxLargeCommand, nodes[2].Barrier) // the image, and the chunk that contains its end
+		down.await(t, 3*MaxLargeCommand, nodes[2].Read) // the image, and the chunk that contains its end
 		look(t, nodes[2])
 		if nodes[2].machine.restores.Load() == 0 {
 			t.Error("the node has not fetched an image")

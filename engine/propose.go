@@ -158,7 +158,7 @@ func (e *Engine) settle(ctx context.Context) error {
 // the log. It takes one round of messages, which all waiting reads share, and depends on
 // neither clocks nor leases.
 //
-// The error is ctx's, or ErrBusy, ErrStopped, ErrRemoved or ErrMachine. Without a machine, Read is Barrier.
+// The error is ctx's, or ErrBusy, ErrStopped, ErrRemoved or ErrMachine. Without a machine, Read is List.Barrier.
 func (e *Engine) Read(ctx context.Context) error {
 	if err := e.ready(ctx); err != nil {
 		return fmt.Errorf("read: %w", err)

@@ -116,7 +116,7 @@ func TestNobodyLooksAtAMachineThatCouldNotBeRestored(t *testing.T) {
 			return errBroken
 		}
 		e := startRestoring(t, m)
-		<-e.Failed()
+		<-e.Done()
 		looks.Wait()
 		e.Look(never)
 		// A Query whose Read has already succeeded gets this error.

@@ -79,7 +79,7 @@ func withSlowThird(t *testing.T, start func(*testNode)) (nodes []*testNode, down
 			return conn, err
 		}
 		if start(n); i > 0 {
-			must(t, n.Barrier(patient(t))) // the first two elect a leader
+			must(t, n.Read(patient(t))) // the first two elect a leader
 		}
 	}
 	return nodes, down, up
@@ -93,7 +93,7 @@ func TestANodeCatchesUpFromTheLogOverASlowLink(t *testing.T) {
 		nodes[2].stop()
 		propose(t, nodes[0], string(longCommand(1, MaxLargeCommand)))
 		nodes[2].start()
-		down.await(t, MaxLargeCommand, nodes[2].Barrier)
+		down.await(t, MaxLargeCommand, nodes[2].Read)
 	})
 }
 

@@ -163,7 +163,7 @@ func (b Ballot) MarshalJSON() ([]byte, error) {
 
 // Pin is a store binding whose store is hexadecimal in JSON, as in all other output.
 type Pin struct {
-	protocol.Pin // under its earlier name, which is that of the field
+	protocol.StoreBinding
 }
 
 // MarshalJSON returns {"acceptor":1,"store":"16 hex digits"}.

@@ -108,7 +108,7 @@ func (m *maker) checkpoint() {
 	head := m.list.Head()
 	c := storage.Checkpoint{
 		Covers: m.store.Covered(), Promised: testBallot, Round: 3, Pins: []protocol.StoreBinding{{Acceptor: 1, Store: 9}},
-		Votes: m.open, Applied: m.list.Applied(), ChunkCount: m.list.Length() / protocol.ChunkEntries,
+		Applied: m.list.Applied(), ChunkCount: m.list.Length() / protocol.ChunkEntries,
 		Head: head.Bytes, HeadTail: head.Tail, HeadEntries: head.Entries,
 	}
 	for _, chunk := range m.list.TakeEntries() {

@@ -56,9 +56,6 @@ type Stats struct {
 	Conflicts    uint64 // second values for an instance in one ballot: a proposer violated rule 3
 	HeldBytes    int    // current size of undelivered values
 	CacheBytes   int    // current size of cached values
-
-	// Deprecated: use NonMembers.
-	Strangers uint64
 }
 
 // New returns a learner for a process whose durable state
@@ -143,11 +140,6 @@ func (l *Learner) Deadline() (protocol.Time, bool) {
 	}
 	return l.repair.at, l.repair.armed
 }
-
-// Disconnected is Resend for a caller that does not know which connection has ended.
-//
-// Deprecated: use Resend.
-func (l *Learner) Disconnected(now protocol.Time) { l.Resend(now, l.repair.request.to.ID) }
 
 // Resend reports that messages to or from a peer were lost, so the learner does not wait for its answer.
 func (l *Learner) Resend(now protocol.Time, id protocol.NodeID) {

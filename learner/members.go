@@ -67,7 +67,6 @@ func (s *slot) convertTallies(from, to *protocol.Membership) {
 func (l *Learner) verifyVoter(from protocol.Sender, out *protocol.Output) bool {
 	if !from.Role.Votes() || from.Store == 0 || !l.members.All().Contains(from.ID) {
 		l.stats.NonMembers++
-		l.stats.Strangers++
 		return false
 	}
 	if !l.bindings.Adopt(protocol.StoreBinding{Acceptor: from.ID, Store: from.Store}, out) {

@@ -65,7 +65,6 @@ func TestAPeerInContactIsAskedAgainOnlyAsALastResort(t *testing.T) {
 func TestALearnerStopsWaitingForAnAnswerThatWillNotCome(t *testing.T) {
 	for name, event := range map[string]func(*lagging){
 		"a loss":           func(l *lagging) { l.Resend(l.now, l.asked().ID) },
-		"disconnection":    func(l *lagging) { l.Disconnected(l.now) },
 		"the answer's end": func(l *lagging) { l.hear(l.asked(), &protocol.Decided{}) },
 		"a trim after progress": func(l *lagging) {
 			l.hear(leader, &protocol.Decided{Decisions: []protocol.Decision{{Instance: 1}}})
@@ -83,7 +82,7 @@ func TestALearnerStopsWaitingForAnAnswerThatWillNotCome(t *testing.T) {
 func TestDisconnectionsDoNotPostponeARequest(t *testing.T) {
 	l := newLagging(1e6)
 	for range 20 {
-		l.Disconnected(l.now)
+		l.Resend(l.now, l.asked().ID)
 		l.pass(1)
 	}
 	if len(l.asks) < 2 {

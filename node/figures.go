@@ -60,9 +60,6 @@ type CatchUps struct {
 	Running                    bool
 	Answered, Dropped          uint64 // requests of peers for parts of a checkpoint
 	Waiting                    int    // such requests that are pending
-
-	// Deprecated: use Rejected.
-	Useless uint64
 }
 
 // ClientFigures are the metrics of a client process.

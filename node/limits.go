@@ -19,9 +19,6 @@ type Budgets struct {
 	Queue    int // commands that wait in a leader; default 4 MiB, or 128 MiB in a list server
 	Frontend int // commands without a session that a list server has in flight; default 4 MiB
 	Fetch    int // parts of a checkpoint that are requested at once; default 1 MiB
-
-	// Deprecated: use Frontend.
-	Desk int
 }
 
 // The budgets limit a process's memory, in bytes. Each may be used twice
@@ -64,7 +61,7 @@ func (b Budgets) withDefaults() Budgets {
 	return Budgets{
 		Votes: cmp.Or(b.Votes, maxVoteBytes), Open: cmp.Or(b.Open, maxOpen), Cache: cmp.Or(b.Cache, cacheBytes),
 		Held: cmp.Or(b.Held, maxHeldBytes), Window: cmp.Or(b.Window, maxWindow), Queue: cmp.Or(b.Queue, maxQueueBytes),
-		Frontend: cmp.Or(b.Frontend, b.Desk, maxFrontendBytes), Fetch: cmp.Or(b.Fetch, maxFetchWindow),
+		Frontend: cmp.Or(b.Frontend, maxFrontendBytes), Fetch: cmp.Or(b.Fetch, maxFetchWindow),
 	}
 }
 

@@ -6,6 +6,10 @@ import (
 	"time"
 
 	"paxos/client"
+	"paxos/internal/core/fetch"
+	"paxos/learner"
+	"paxos/list"
+	"paxos/node/internal/machine"
 	"paxos/protocol"
 )
 
@@ -104,7 +108,14 @@ func TestALoadWithoutAPhaseAsksForNoTurn(t *testing.T) {
 // The load's session may have expired, or the list may have no majority for any length of time.
 func TestAPhaseEndsThoughItsLastCommandsAreNotAcknowledged(t *testing.T) {
 	phases, told := make(chan Phase, 1), 0
-	l := newLoad(&Load{Phases: phases, Payload: func(n int) []byte { return make([]byte, n) }}, client.New(client.Config{SubmitBytes: 1000}), newTestMachine(t).inner)
+	quorum, err := protocol.QuorumOf(1)
+	must(t, err)
+	bindings := new(protocol.StoreBindings)
+	m := machine.New(machine.Parts{ // without a proposer, so nothing is acknowledged
+		List: list.New(list.Options{}), Pins: bindings,
+		Learner: learner.New(learner.Config{Quorum: quorum, Pins: bindings}, 0, nil), Fetcher: fetch.NewFetcher(fetch.FetcherConfig{}),
+	})
+	l := newLoad(&Load{Phases: phases, Payload: func(n int) []byte { return make([]byte, n) }}, client.New(client.Config{SubmitBytes: 1000}), m)
 	phases <- Phase{InFlight: 5, PayloadBytes: 10, Duration: time.Second, Done: func(r LoadReport) { told++ }}
 	now := protocol.Time(1)
 	l.step(now)

@@ -92,7 +92,7 @@ func (c *core) figures(now protocol.Time) Figures {
 		Status: c.status(now), Role: c.o.Self.Role, StoreID: c.store.Identity().Store,
 		Leaders: c.meter.Leaders, LeaderFailures: c.meter.LeaderFailures, LeaderHeard: c.leaderHeard(now),
 		Checkpoint: c.machine.Checkpoints.Last(), Checkpointing: c.background.checkpointing, PendingBytes: c.machine.Checkpoints.Pending(),
-		CatchUps: CatchUps{Begun: c.machine.CatchUp.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Useless: c.meter.Rejected, Running: c.machine.CatchUp.Active()},
+		CatchUps: CatchUps{Begun: c.machine.CatchUp.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Running: c.machine.CatchUp.Active()},
 		Compared: c.machine.Comparer.Stats(),
 	}
 	f.DiskRecords, f.DiskMessages = c.disk.Waiting()

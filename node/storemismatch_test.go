@@ -19,6 +19,10 @@ import (
 	"paxos/transport"
 )
 
+func acceptorPeer(id protocol.NodeID) protocol.Sender {
+	return protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleAcceptor, ID: id}, Store: protocol.StoreID(id)}
+}
+
 // Rule 10: an acceptor whose store was wiped has forgotten
 // its promises. It must not vote, and must report the reason.
 func TestAWipedAcceptorIsStopped(t *testing.T) {

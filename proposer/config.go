@@ -55,9 +55,6 @@ type Config struct {
 	WindowInstances int // maximum number of instances in the window; 128, which is the limit
 	Pipeline        int // with this many values in flight, a value that is not full waits, unless it goes with a full one; 2
 	QueueBytes      int // maximum size of the commands that wait for the window; 4 MiB
-
-	// Deprecated: use MismatchEvery.
-	StrangerEvery time.Duration
 }
 
 // Restored is the state from the store; zero at the first start. storage.Restored.Proposer returns it.
@@ -77,7 +74,7 @@ func (c Config) withDefaults() Config {
 	c.RetransmitMin = cmp.Or(c.RetransmitMin, 8*time.Millisecond)
 	c.RetransmitMax = cmp.Or(c.RetransmitMax, max(160*time.Millisecond, c.RetransmitMin))
 	c.StallTimeout = cmp.Or(c.StallTimeout, 3*time.Second)
-	c.MismatchEvery = cmp.Or(c.MismatchEvery, c.StrangerEvery, time.Second)
+	c.MismatchEvery = cmp.Or(c.MismatchEvery, time.Second)
 	c.ValueBytes = cmp.Or(c.ValueBytes, 8<<10)
 	c.WindowBytes = cmp.Or(c.WindowBytes, 128<<10)
 	c.WindowInstances = cmp.Or(c.WindowInstances, 128)

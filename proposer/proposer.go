@@ -219,7 +219,6 @@ func (p *Proposer) Stats() Stats {
 	a := p.admit.Stats()
 	s.Dropped, s.TooLong, s.Refused, s.Queued = a.Dropped, a.TooLong+p.tooLong, a.Refused, a.Queued
 	s.Mismatches, s.Disputed = p.bindings.mismatches, p.bindings.disputed.Count()
-	s.Yields, s.Strangers = s.Transfers, s.Mismatches
 	s.Window, s.InFlight = p.lead.congestion, p.lead.inFlight
 	s.Unordered = a.Unordered
 	s.RoundTrip = p.lead.latency.heartbeat

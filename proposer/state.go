@@ -166,7 +166,4 @@ type Stats struct {
 	Full          bool   // no commands are admitted because no majority has room on its disks
 	RTO           time.Duration
 	RoundTrip     time.Duration // of the last heartbeat that a majority has answered
-
-	// Deprecated: use Transfers and Mismatches.
-	Yields, Strangers uint64
 }

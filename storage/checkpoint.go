@@ -25,9 +25,7 @@ type Checkpoint struct {
 	// Pins replaces the bindings before Covers, and must have all that still count (rule 10). One that is
 	// left out is erased on purpose: that is how a store forgets an acceptor that has left the cluster.
 	Pins []protocol.StoreBinding
-	// Votes only raises Promised. The votes above Applied remain in the log, whether or not they are listed.
-	Votes []protocol.Vote
-	// Applied is the instance up to which Head has the list. The votes up to it are erased.
+	// Applied is the instance up to which Head has the list. The votes up to it are erased; the others remain in the log.
 	Applied protocol.Instance
 	// Decided holds the decisions applied since the last checkpoint, for Store.Decisions.
 	Decided []protocol.Decision
@@ -213,9 +211,6 @@ func (c *Checkpoint) state() state {
 	st.ChunkCount = c.ChunkCount
 	st.bindings = slices.SortedFunc(slices.Values(c.Pins), func(p, q protocol.StoreBinding) int { return cmp.Compare(p.Acceptor, q.Acceptor) })
 	st.setHead(c.Head)
-	for _, v := range c.Votes {
-		st.Promised = highestBallot(st.Promised, v.Ballot) // a vote is a promise too (rule 2)
-	}
 	return st
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -184,13 +185,13 @@ func TestTheExcessIsTheOldestChunksBeyondTheLimit(t *testing.T) {
 		must(t, w.leave(uint64(i-1), i))
 	}
 	for i := protocol.Instance(4); w.store.Backlog() == 0; i++ {
-		if votesIn(t, w, i, i); i > 3000 || w.store.Backlog() == 0 && w.store.Excess() != nil {
-			t.Fatalf("after %d votes there is no backlog, and the excess is %v", i, w.store.Excess())
+		if votesIn(t, w, i, i); i > 3000 || w.store.Backlog() == 0 && w.store.FirstExcess(math.MaxInt) != nil {
+			t.Fatalf("after %d votes there is no backlog, and the excess is %v", i, w.store.FirstExcess(math.MaxInt))
 		}
 	}
 	votesIn(t, w, 3001, 3001)
 	must(t, w.leave(3, 3001))
-	if some, all := w.store.FirstExcess(2), w.store.Excess(); !slices.Equal(some, []uint64{0, 1}) || !slices.Equal(all, []uint64{0, 1, 2}) {
+	if some, all := w.store.FirstExcess(2), w.store.FirstExcess(math.MaxInt); !slices.Equal(some, []uint64{0, 1}) || !slices.Equal(all, []uint64{0, 1, 2}) {
 		t.Errorf("the first two are %v, and all are %v", some, all)
 	}
 }

@@ -20,16 +20,6 @@ func DecodeNumberKey(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(key), nil
 }
 
-// Unseal checks a value of the database and returns it without its checksum. It returns an error
-// if the value refers to the log; see [Log.Unseal].
-func Unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
-	value, inLog, err := unsealed(b, key, sealed)
-	if err == nil && inLog {
-		err = fmt.Errorf("the value of key %q in bucket %s stands in the log", key, b)
-	}
-	return value, err
-}
-
 // StateRecord is the state record of a checkpoint: everything except the
 // votes, the head and the chunks.
 type StateRecord struct {

@@ -206,7 +206,7 @@ func TestTheVotesOfFormat1OutliveTheNextCheckpoint(t *testing.T) {
 		}
 		for range 2 { // drops the old segments of the log
 			must(t, s.Checkpoint(Checkpoint{
-				Covers: s.Covered(), Promised: r.Promised, Round: r.Round, Pins: r.Pins, Votes: r.Votes,
+				Covers: s.Covered(), Promised: r.Promised, Round: r.Round, Pins: r.Pins,
 				Applied: r.Applied, Head: r.Head, ChunkCount: s.last.ChunkCount,
 			}))
 			var b Batch
@@ -282,9 +282,6 @@ func BenchmarkCheckpointOf4MiB(b *testing.B) {
 	c := Checkpoint{Head: make([]byte, 64<<10), Promised: ballot(1)}
 	for range 64 {
 		c.Chunks = append(c.Chunks, Chunk{Data: make([]byte, 64<<10)})
-	}
-	for i := range protocol.Instance(20) {
-		c.Votes = append(c.Votes, vote(1, 1<<40+i).Vote)
 	}
 	b.SetBytes(4 << 20)
 	b.ReportAllocs()

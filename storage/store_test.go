@@ -36,7 +36,7 @@ func TestAVoteIsAPromise(t *testing.T) {
 		t.Errorf("promised %s in the log", r.Promised)
 	}
 	c := w.freeze(1)
-	c.Promised, c.Votes = ballot(3), []protocol.Vote{vote(7, 1).Vote} // applied, but still a promise
+	c.Promised = ballot(3) // the vote is applied, but still a promise
 	must(t, w.save(c))
 	if r := reopened(t, w); r.Promised != ballot(7) {
 		t.Errorf("promised %s in the checkpoint", r.Promised)
@@ -363,7 +363,7 @@ func TestCommitCheckpointAndReadersRunBesideEachOther(t *testing.T) {
 		select {
 		case covers <- Checkpoint{
 			Covers: w.store.Covered(), Promised: ballot(1), Applied: i, Head: fmt.Appendf(nil, "head at %s", i),
-			Chunks: chunksOf([]uint64{uint64(i)}), Votes: []protocol.Vote{vote(1, i+1).Vote},
+			Chunks: chunksOf([]uint64{uint64(i)}),
 		}:
 		default:
 		}

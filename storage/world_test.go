@@ -197,11 +197,11 @@ func (w *world) freeze(applied protocol.Instance) Checkpoint {
 	applied = max(applied, w.reference.checkpoint.Applied)
 	now := expected(w.reference.acked, Checkpoint{Applied: applied})
 	c := Checkpoint{
-		Covers: w.store.Covered(), Promised: now.Promised, Round: now.Round, Pins: now.Pins, Votes: now.Votes,
+		Covers: w.store.Covered(), Promised: now.Promised, Round: now.Round, Pins: now.Pins,
 		Applied: applied, Head: fmt.Appendf(nil, "head at %s", applied),
 	}
 	if applied%2 == 1 { // a caller may leave these to the store
-		c.Promised, c.Round, c.Votes = protocol.Ballot{}, 0, nil
+		c.Promised, c.Round = protocol.Ballot{}, 0
 	}
 	if n := len(now.Votes); n > 0 { // the list ends with the value of the last vote
 		v := now.Votes[n-1]

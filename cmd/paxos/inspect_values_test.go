@@ -41,7 +41,7 @@ func storeWith(t *testing.T, blocks ...[]byte) string {
 	for i, v := range values {
 		batch.Add(&protocol.Voted{Vote: protocol.Vote{Ballot: ballot, Instance: protocol.Instance(i + 1), Value: v}})
 	}
-	batch.Add(&protocol.LearnedVotes{Mark: protocol.Mark{Ballot: ballot, Span: protocol.Span{First: 1, Last: protocol.Instance(len(values))}}})
+	batch.Add(&protocol.LearnedVotes{Mark: protocol.CommitMark{Ballot: ballot, Span: protocol.Span{First: 1, Last: protocol.Instance(len(values))}}})
 	ok(t, store.Commit(&batch))
 	ok(t, store.Close(nil))
 	return dir

@@ -1,9 +1,6 @@
 package metrics
 
-//lint:file-ignore SA1019 a Source of an earlier program fills only the deprecated fields
-
 import (
-	"cmp"
 	"maps"
 
 	"paxos/internal/base/histogram"
@@ -58,10 +55,10 @@ func dropped(f *node.Figures) map[string]uint64 {
 	all["unauthentic"], all["other_time"] = f.Network.Unauthentic, f.Network.Stale
 	all["replayed"], all["crowded"] = f.Network.Replayed, f.Network.Crowded
 	if f.Learner != nil { // released alert rules select this label
-		all["stranger"] += cmp.Or(f.Learner.NonMembers, f.Learner.Strangers)
+		all["stranger"] += f.Learner.NonMembers
 	}
 	if f.Proposer != nil {
-		all["stranger"] += cmp.Or(f.Proposer.Mismatches, f.Proposer.Strangers)
+		all["stranger"] += f.Proposer.Mismatches
 	}
 	return all
 }
@@ -142,7 +139,7 @@ var catchingUp = []metric{
 	gauge("paxos_decisions_cached_bytes", "Bytes of recent decisions kept for peers.", func(f *node.Figures) float64 { return float64(f.Learner.CacheBytes) }),
 	count("paxos_catch_ups_begun_total", "Transfers of a peer's checkpoint, begun.", func(f *node.Figures) uint64 { return f.CatchUps.Begun }),
 	count("paxos_catch_ups_installed_total", "Checkpoints of peers, installed.", func(f *node.Figures) uint64 { return f.CatchUps.Installed }),
-	count("paxos_catch_ups_useless_total", "Checkpoints of peers, refused because they were damaged or did not fit.", func(f *node.Figures) uint64 { return cmp.Or(f.CatchUps.Rejected, f.CatchUps.Useless) }),
+	count("paxos_catch_ups_useless_total", "Checkpoints of peers, refused because they were damaged or did not fit.", func(f *node.Figures) uint64 { return f.CatchUps.Rejected }),
 	gauge("paxos_catch_up_running", "1 while a checkpoint is copied from a peer.", func(f *node.Figures) float64 { return boolValue(f.CatchUps.Running) }),
 	count("paxos_snapshot_requests_total", "Requests of peers for parts of a checkpoint, answered.", func(f *node.Figures) uint64 { return f.CatchUps.Answered }),
 	count("paxos_snapshot_requests_dropped_total", "Requests of peers for checkpoints or old decisions, dropped because too many waited.", func(f *node.Figures) uint64 { return f.CatchUps.Dropped }),

@@ -1,10 +1,6 @@
 package metrics
 
-//lint:file-ignore SA1019 a Source of an earlier program fills only the deprecated fields
-
 import (
-	"cmp"
-
 	"paxos/acceptor"
 	"paxos/internal/base/histogram"
 	"paxos/node"
@@ -46,7 +42,7 @@ var proposing = []metric{
 	count("paxos_candidacies_total", "Elections that this process stood for.", func(f *node.Figures) uint64 { return f.Proposer.Candidacies }),
 	count("paxos_leaderships_total", "Elections that this process won.", func(f *node.Figures) uint64 { return f.Proposer.Leaderships }),
 	count("paxos_step_downs_total", "Leaderships of this process that ended.", func(f *node.Figures) uint64 { return f.Proposer.StepDowns }),
-	count("paxos_yields_total", "Leaderships that this process handed over; also counted as step-downs.", func(f *node.Figures) uint64 { return cmp.Or(f.Proposer.Transfers, f.Proposer.Yields) }),
+	count("paxos_yields_total", "Leaderships that this process handed over; also counted as step-downs.", func(f *node.Figures) uint64 { return f.Proposer.Transfers }),
 	seconds("paxos_commit_seconds", "Seconds from the proposal of a value until the leader has applied it.", func(h *node.Histograms) histogram.Counts { return h.Commits }),
 	count("paxos_proposed_values_total", "Values proposed, without no-ops and retransmissions.", func(f *node.Figures) uint64 { return f.Proposer.Values }),
 	count("paxos_proposed_commands_total", "Commands in the values proposed.", func(f *node.Figures) uint64 { return f.Proposer.Commands }),

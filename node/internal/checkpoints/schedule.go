@@ -12,7 +12,8 @@ const (
 	InstanceCost = 128
 	// logFactor bounds the log (rule 8): a checkpoint starts when the records
 	// logged since the last one reach logFactor times the checkpoint threshold.
-	// With a stable leader, they are about as large as the threshold.
+	// With a stable leader, they are about as large as the threshold. They are larger when leaders
+	// change, because each new leader has all instances above the trim points accepted again.
 	logFactor = 4
 	// restBytes is the size of the values that a sleeping server keeps in memory, at most, instead of a checkpoint.
 	restBytes = 64 << 10
@@ -38,10 +39,6 @@ func (s *Schedule) Last() protocol.Instance { return s.last }
 
 // Pending returns the bytes of values applied since the last freeze.
 func (s *Schedule) Pending() uint64 { return s.appliedBytes }
-
-// Logged returns the bytes of records logged since the last freeze. They exceed Pending when
-// leaders change, because each new leader has all instances above the trim points accepted again.
-func (s *Schedule) Logged() uint64 { return s.loggedBytes }
 
 // CountValue counts a value that was applied.
 func (s *Schedule) CountValue(value []byte) { s.appliedBytes += uint64(len(value)) + InstanceCost }

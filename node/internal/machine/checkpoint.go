@@ -66,8 +66,7 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 }
 
 // durableState returns the parts of a checkpoint other than the list.
-// The bindings must outlive the records that the checkpoint replaces (rule 10). The store keeps the
-// promise and the round by itself, but a caller of the deprecated node.Machine may have another store.
+// The bindings must outlive the records that the checkpoint replaces (rule 10).
 func (m *Machine) durableState(covers storage.Position) storage.Checkpoint {
 	c := storage.Checkpoint{Covers: covers, Round: m.Round, Pins: m.Pins.List()}
 	if m.Acceptor != nil {

@@ -7,6 +7,7 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/version"
+	"paxos/node/internal/catchup"
 	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
 	"paxos/node/internal/founding"
@@ -220,7 +221,7 @@ func (m *Machine) ResetOutput() {
 }
 
 // TakeRequests removes and returns the requests from peers that are answered from the store.
-func (m *Machine) TakeRequests() []FetchRequest {
+func (m *Machine) TakeRequests() []catchup.Request {
 	requests := m.requests
 	m.requests = nil
 	return requests

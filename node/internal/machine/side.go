@@ -1,6 +1,9 @@
 package machine
 
-import "paxos/protocol"
+import (
+	"paxos/node/internal/catchup"
+	"paxos/protocol"
+)
 
 // observe shows a message to the parts that follow it, but never keep it from the cores.
 func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.Message) {
@@ -52,7 +55,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 	case *protocol.Fetch:
 		if serves := msg.Target == m.Self.Peer && m.Witness == nil; serves {
 			m.Checkpoints.PrepareFor(msg)
-			m.requests = append(m.requests, FetchRequest{From: from, Fetch: msg})
+			m.requests = append(m.requests, catchup.Request{From: from, Fetch: msg})
 		}
 	case *protocol.Piece:
 		if hasRoom {
@@ -116,7 +119,7 @@ func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot
 		m.out.SendTo(from.Peer, forgot)
 		return
 	}
-	m.requests = append(m.requests, FetchRequest{From: from, Span: span, Forgot: forgot})
+	m.requests = append(m.requests, catchup.Request{From: from, Span: span, Forgot: forgot})
 }
 
 // settleSideProtocols lets the side protocols act on the list as this turn has left it.

@@ -79,9 +79,9 @@ type Machine struct {
 
 	// This turn:
 	out      protocol.Output
-	stepped  int              // number of messages in out.Now that stepOwnMessages has handled
-	effects  protocol.Effects // what the last applied instance has done to the list
-	requests []FetchRequest   // from peers, to be answered from the store
+	stepped  int               // number of messages in out.Now that stepOwnMessages has handled
+	effects  protocol.Effects  // what the last applied instance has done to the list
+	requests []catchup.Request // from peers, to be answered from the store
 
 	// What leaders have reported:
 	leaderHeard   bool              // a heartbeat has arrived since the start
@@ -98,6 +98,3 @@ type Machine struct {
 	unlogged bool                // the log may lack the restored promise or bindings; see logRestored
 	learned  learned
 }
-
-// FetchRequest is a request from a peer that is answered from the store, outside the event loop.
-type FetchRequest = catchup.Request

@@ -181,7 +181,7 @@ func (line *logLine) record(e *inspect.LogEntry) {
 	case *protocol.Round:
 		line.Round, line.Detail = rec.Round, fmt.Sprintf("round %d", rec.Round)
 	case *protocol.StoreBound:
-		line.Pin, line.Detail = &inspect.Pin{Pin: rec.Pin}, fmt.Sprintf("acceptor %s: store %s", rec.Pin.Acceptor, rec.Pin.Store)
+		line.Pin, line.Detail = &inspect.Pin{StoreBinding: rec.Pin}, fmt.Sprintf("acceptor %s: store %s", rec.Pin.Acceptor, rec.Pin.Store)
 	default:
 		if e.Detail == "" {
 			line.Detail = e.Identity.String()

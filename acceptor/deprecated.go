@@ -1,6 +1,0 @@
-package acceptor
-
-// ErrStranger is ErrStoreMismatch.
-//
-// Deprecated: use ErrStoreMismatch.
-var ErrStranger = ErrStoreMismatch
