@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"paxos/internal/base/progress"
-	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
 	"paxos/protocol"
 )
@@ -55,7 +54,7 @@ func (l *lag) report(now protocol.Time, c Condition) *CatchUp {
 // observeLag passes the state of the machine to c.lag.
 func (c *core) observeLag(now protocol.Time) {
 	m := c.machine
-	count := fetch.Progress(m.Fetcher)
+	count := m.Fetcher.Progress()
 	stage := lagStage{transfers: m.CatchUp.Transfer(), fetching: m.CatchUp.Active() && count.Total > 0}
 	if err := m.Fetcher.Failed(); err != nil && c.lag.stage.fetching && !stage.fetching {
 		c.o.Log.Info("the copy of a checkpoint broke off, and will begin again", "cause", err)

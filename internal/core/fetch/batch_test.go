@@ -25,12 +25,12 @@ func TestSmallChunksShareRoundTripsAndLeaveInEvenBatches(t *testing.T) {
 			}
 		}
 	}
-	if got := Progress(f); got.Done != chunks || got.Total != chunks || roundTrips > 22 {
+	if got := f.Progress(); got.Done != chunks || got.Total != chunks || roundTrips > 22 {
 		t.Errorf("%+v after %d round trips", got, roundTrips)
 	}
-	first := TakeBatch(f)
+	first := f.TakeBatch()
 	early := f.Done()
-	if second := TakeBatch(f); early || !f.Done() || len(first)+len(second) != chunks || first[0].Number != 0 {
+	if second := f.TakeBatch(); early || !f.Done() || len(first)+len(second) != chunks || first[0].Number != 0 {
 		t.Errorf("batches of %d and %d chunks; done: %v, then %v", len(first), len(second), early, f.Done())
 	}
 }

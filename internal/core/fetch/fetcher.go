@@ -221,6 +221,16 @@ func (f *Fetcher) TakeHead() (Blob, bool) {
 // TakeChunks returns the chunks and pieces that were completed since the last call, in any order.
 func (f *Fetcher) TakeChunks() []Blob { return f.take(len(f.ready)) }
 
+// TakeBatch is TakeChunks for a caller that compresses one batch while it writes another. It takes about
+// a third of MaxBuffered at most. Otherwise a long and a short batch would alternate, and hardly overlap.
+func (f *Fetcher) TakeBatch() []Blob {
+	n := 0
+	for bytes := 0; n < len(f.ready) && bytes <= f.cfg.MaxBuffered/3; n++ {
+		bytes += len(f.ready[n].Data)
+	}
+	return f.take(n)
+}
+
 func (f *Fetcher) take(n int) []Blob {
 	if n == 0 {
 		return nil
@@ -230,6 +240,9 @@ func (f *Fetcher) take(n int) []Blob {
 	f.tickNow = true
 	return chunks
 }
+
+// Progress counts the chunks and pieces that are wanted, and those that have arrived.
+func (f *Fetcher) Progress() progress.Count { return f.count }
 
 // Done reports whether everything wanted was taken.
 func (f *Fetcher) Done() bool {
@@ -377,19 +390,4 @@ func describeBlob(b *blob) string {
 		return fmt.Sprintf("piece %x of an image", b.number)
 	}
 	return fmt.Sprintf("chunk %d", b.number)
-}
-
-// The following functions are not methods, because learner.Fetcher would export them.
-
-// Progress counts the chunks and pieces that are wanted, and those that have arrived.
-func Progress(f *Fetcher) progress.Count { return f.count }
-
-// TakeBatch is TakeChunks for a caller that compresses one batch while it writes another. It takes about
-// a third of MaxBuffered at most. Otherwise a long and a short batch would alternate, and hardly overlap.
-func TakeBatch(f *Fetcher) []Blob {
-	n := 0
-	for bytes := 0; n < len(f.ready) && bytes <= f.cfg.MaxBuffered/3; n++ {
-		bytes += len(f.ready[n].Data)
-	}
-	return f.take(n)
 }

@@ -110,7 +110,7 @@ func (c *CatchUp) Advance(now protocol.Time) {
 // image. Chunks are valid whatever the result of the transfer, so they
 // may be stored at once. The pieces of an image are useful only together.
 func (c *CatchUp) TakeChunks() (chunks []storage.Chunk, pieces []storage.Piece) {
-	return catchup.Parts(fetch.TakeBatch(c.cfg.Fetcher))
+	return catchup.Parts(c.cfg.Fetcher.TakeBatch())
 }
 
 // copiesPerJob keeps a job of the worker short, because checkpoints and Stop wait for it.
