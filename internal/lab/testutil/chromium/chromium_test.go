@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 const testPage = `<!doctype html><title>Test</title>
@@ -68,10 +69,21 @@ func TestThePagesErrorsAreReported(t *testing.T) {
 		"an exception": `setTimeout(() => { throw new Error("an exception") })`,
 		"an error":     `console.error("an error")`,
 		"a refusal":    `console.assert(false, "a refusal")`,
+		"a warning":    `console.warn(new Error("a warning"))`,
 	} {
 		p.Eval(script+`; new Promise((done) => setTimeout(done))`, nil)
 		if all := p.Complaints(); len(all) == 0 || !strings.Contains(all[len(all)-1], what) {
 			t.Errorf("%s: %q", what, all)
+		}
+	}
+
+	// Only the browser's own log reports a request that fails.
+	s := httptest.NewServer(http.NotFoundHandler())
+	defer s.Close()
+	p.Eval(fmt.Sprintf(`fetch(%q).catch(() => {})`, s.URL+"/absent"), nil)
+	for end := time.Now().Add(patience); !strings.Contains(fmt.Sprint(p.Complaints()), "/absent"); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("a failed request: %q", p.Complaints())
 		}
 	}
 }

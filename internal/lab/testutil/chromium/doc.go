@@ -1,9 +1,8 @@
 //go:build integration
 
-// Package chromium drives a headless Chromium, for tests of web pages.
+// Package chromium drives a headless Chromium with chromedp, for tests of web pages.
 //
 //   - chromium.go: find, start and stop the browser;
-//   - pipe.go: the DevTools protocol, JSON over two pipes;
 //   - page.go: what a test does with a page: evaluate, click, type, take a picture.
 //
 // The browser is the program that $CHROMIUM names, or the first one on PATH with a usual name. It

@@ -3,6 +3,8 @@
 package chromium
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -11,6 +13,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
 
 	"paxos/internal/lab/testutil/ensure"
 )
@@ -22,8 +32,7 @@ type Page struct {
 }
 
 type tab struct {
-	browser *Browser
-	session string
+	ctx context.Context
 
 	mu         sync.Mutex
 	complaints []string
@@ -35,25 +44,10 @@ var must = ensure.NoError
 // Open opens an empty tab, which closes with the test.
 func (b *Browser) Open(t testing.TB) *Page {
 	t.Helper()
-	var target struct{ TargetID string }
-	must(t, b.pipe.call("", "Target.createTarget", object{"url": "about:blank"}, &target))
-	var attached struct{ SessionID string }
-	must(t, b.pipe.call("", "Target.attachToTarget", object{"targetId": target.TargetID, "flatten": true}, &attached))
-	p := &Page{t, &tab{browser: b, session: attached.SessionID}}
-	b.mu.Lock()
-	b.tabs[p.session] = p.tab
-	b.mu.Unlock()
-	t.Cleanup(func() {
-		b.mu.Lock()
-		delete(b.tabs, p.session)
-		b.mu.Unlock()
-		if err := b.pipe.call("", "Target.closeTarget", object{"targetId": target.TargetID}, nil); err != nil {
-			t.Error(err)
-		}
-	})
-	for _, domain := range []string{"Page", "Runtime", "Log", "Network"} {
-		p.call(domain+".enable", nil, nil)
-	}
+	ctx, closeTab := chromedp.NewContext(b.ctx)
+	t.Cleanup(closeTab)
+	p := &Page{t, &tab{ctx: ctx}}
+	must(t, chromedp.Listen(ctx, p.record))
 	p.Size(1280, 800)
 	return p
 }
@@ -65,18 +59,14 @@ func (p *Page) For(t testing.TB) *Page { return &Page{t, p.tab} }
 func (p *Page) Go(address string) {
 	p.t.Helper()
 	// Otherwise an address that differs only after # would not load the page again.
-	p.call("Page.navigate", object{"url": "about:blank"}, nil)
-	var went struct{ ErrorText string }
-	p.call("Page.navigate", object{"url": address}, &went)
-	if went.ErrorText != "" {
-		p.t.Fatalf("%s: %s", address, went.ErrorText)
-	}
-	p.Wait(`location.href !== "about:blank" && document.readyState === "complete"`)
+	p.do(chromedp.Navigate("about:blank"), chromedp.Navigate(address))
 }
 
-func (p *Page) call(method string, params, into any) {
+func (p *Page) do(steps ...chromedp.Action[chromedp.Void]) {
 	p.t.Helper()
-	must(p.t, p.browser.pipe.call(p.session, method, params, into))
+	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	defer cancel()
+	must(p.t, chromedp.Do(ctx, steps...))
 }
 
 // Eval evaluates JavaScript, waits for the result if it is a promise, and stores it in into unless it is nil.
@@ -86,24 +76,15 @@ func (p *Page) Eval(script string, into any) {
 }
 
 func (p *Page) eval(script string, into any) error {
-	var got struct {
-		Result           struct{ Value json.RawMessage }
-		ExceptionDetails *struct {
-			Text      string
-			Exception struct{ Description string }
-		}
-	}
-	params := object{"expression": script, "returnByValue": true, "awaitPromise": true, "userGesture": true}
-	if err := p.browser.pipe.call(p.session, "Runtime.evaluate", params, &got); err != nil {
-		return err
-	}
-	if e := got.ExceptionDetails; e != nil {
-		return fmt.Errorf("%s: %s %s", script, e.Text, e.Exception.Description)
+	asUser := func(params *runtime.EvaluateParams) { params.UserGesture = new(true) }
+	result, err := chromedp.Run(p.ctx, chromedp.Evaluate[[]byte](script, chromedp.EvalAwaitPromise, asUser))
+	if err != nil {
+		return fmt.Errorf("%s: %w", script, err)
 	}
 	if into == nil {
 		return nil
 	}
-	return json.Unmarshal(got.Result.Value, into)
+	return json.Unmarshal(result, into)
 }
 
 // Text returns the text that a user sees in the first element that matches the selector.
@@ -117,7 +98,7 @@ func (p *Page) Text(selector string) (text string) {
 func (p *Page) Wait(condition string) {
 	p.t.Helper()
 	var err error
-	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		var is bool
 		if err = p.eval("Boolean("+condition+")", &is); err == nil && is { // while a page loads, there may be nothing to ask
 			return
@@ -138,51 +119,73 @@ func (p *Page) Click(selector string) {
 		if (!e.contains(hit)) throw new Error("covered by " + (hit?.outerHTML ?? "nothing").slice(0, 200));
 		return {x, y};
 	})()`, selector), &at)
-	for _, kind := range []string{"mousePressed", "mouseReleased"} {
-		p.call("Input.dispatchMouseEvent", object{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1}, nil)
-	}
+	p.do(chromedp.MouseClickXY(at.X, at.Y))
 }
 
 // Type types text into the element that has the focus.
 func (p *Page) Type(text string) {
 	p.t.Helper()
-	p.call("Input.insertText", object{"text": text}, nil)
+	_, err := chromedp.Call(p.ctx, input.InsertText, input.InsertTextParams{Text: text})
+	must(p.t, err)
 }
 
-// Press presses a key that writes nothing, like "Tab", "Escape" or "ArrowRight", or "Enter" or " ".
+// namedKeys are chromedp's codes of the keys that Press takes by name.
+var namedKeys = map[string]string{"Tab": kb.Tab, "Enter": kb.Enter, "Escape": kb.Escape, "ArrowLeft": kb.ArrowLeft, "ArrowRight": kb.ArrowRight}
+
+// Press presses one of the namedKeys, or the key of a character.
 func (p *Page) Press(key string) {
 	p.t.Helper()
-	params := object{"key": key, "code": key, "windowsVirtualKeyCode": map[string]int{"Tab": 9, "Enter": 13, "Escape": 27, "ArrowLeft": 37, "ArrowRight": 39}[key]}
-	switch key {
-	case "Enter":
-		params["text"] = "\r"
-	case " ":
-		params["text"], params["code"], params["windowsVirtualKeyCode"] = " ", "Space", 32
-	}
-	for _, kind := range []string{"keyDown", "keyUp"} {
-		params["type"] = kind
-		p.call("Input.dispatchKeyEvent", params, nil)
-	}
+	p.do(chromedp.KeyEvent(cmp.Or(namedKeys[key], key)))
 }
 
 // Size sets the size of the window, in CSS pixels.
 func (p *Page) Size(width, height int) {
 	p.t.Helper()
-	p.call("Emulation.setDeviceMetricsOverride", object{"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 600}, nil)
+	var options []chromedp.EmulateViewportOption
+	if width < 600 {
+		options = append(options, chromedp.EmulateMobile)
+	}
+	p.do(chromedp.EmulateViewport(int64(width), int64(height), options...))
 }
 
 // Prefer sets what the user prefers, like "prefers-color-scheme", "dark".
 func (p *Page) Prefer(feature, value string) {
 	p.t.Helper()
-	p.call("Emulation.setEmulatedMedia", object{"features": []object{{"name": feature, "value": value}}}, nil)
+	features := []*emulation.MediaFeature{{Name: feature, Value: value}}
+	_, err := chromedp.Call(p.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: features})
+	must(p.t, err)
 }
 
 // Picture writes the window as a PNG file.
 func (p *Page) Picture(file string) {
 	p.t.Helper()
-	var picture struct{ Data []byte }
-	p.call("Page.captureScreenshot", object{"format": "png"}, &picture)
-	must(p.t, os.WriteFile(file, picture.Data, 0o644))
+	picture, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
+	must(p.t, err)
+	must(p.t, os.WriteFile(file, picture, 0o644))
+}
+
+// record notes the page's complaints and requests. Unlike chromedp.Console, it gets an event before the command that caused it returns.
+func (p *tab) record(event any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch e := event.(type) {
+	case *runtime.EventExceptionThrown:
+		p.complaints = append(p.complaints, (&chromedp.ExceptionError{ExceptionDetails: e.ExceptionDetails}).Error())
+	case *runtime.EventConsoleAPICalled:
+		if e.Type == "error" || e.Type == "warning" || e.Type == "assert" {
+			text := "console:"
+			for _, arg := range e.Args {
+				text += " " + cmp.Or(arg.Description, string(arg.Value))
+			}
+			p.complaints = append(p.complaints, text)
+		}
+	case *log.EventEntryAdded:
+		if e.Entry.Level == "error" || e.Entry.Level == "warning" {
+			p.complaints = append(p.complaints, fmt.Sprintf("log: %s %s", e.Entry.Text, e.Entry.URL))
+		}
+	case *network.EventRequestWillBeSent:
+		p.requests = append(p.requests, e.Request.URL)
+	}
 }
 
 // Complaints returns the errors and warnings of the page: exceptions, and what its console shows.
@@ -190,12 +193,6 @@ func (p *tab) Complaints() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.Clone(p.complaints)
-}
-
-func (p *tab) complain(format string, args ...any) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.complaints = append(p.complaints, fmt.Sprintf(format, args...))
 }
 
 // Requests returns the addresses that the page has requested.
