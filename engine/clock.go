@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/engine/internal/apply"
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/notes"
 )
@@ -46,9 +47,7 @@ func (e *Engine) startClock(ctx context.Context) {
 		if checked(); failures == 0 {
 			e.log.Warn("commands have no time yet", "reason", err)
 		}
-		select {
-		case <-time.After(rtt.BackOff(firstRecheck, longestRecheck, failures)):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, rtt.BackOff(firstRecheck, longestRecheck, failures)) != nil {
 			return
 		}
 	}

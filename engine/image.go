@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
 	"paxos/internal/core/version"
 	"paxos/node"
@@ -50,7 +51,7 @@ const (
 func (e *Engine) voidAbandoned(ctx context.Context) {
 	for round := 1; ; round++ {
 		before := e.reader.IncompleteEnd()
-		if !pause(ctx, abandonedAfter) {
+		if ctxtime.Sleep(ctx, abandonedAfter) != nil {
 			return
 		}
 		// The rest of a command may be decided, and not applied yet. Or the wait is for a slow snapshot.

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
 	"paxos/node"
 )
@@ -134,10 +135,8 @@ func (e *Engine) storeBatch(ctx context.Context, kind dataKind, batch []byte) ([
 		if !errors.Is(err, ErrBusy) {
 			return placed, err
 		}
-		select {
-		case <-time.After(busyPause):
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, busyPause); err != nil {
+			return nil, err
 		}
 	}
 }
@@ -152,10 +151,8 @@ func (s *sender) letComplete(ctx context.Context, overlap func() uint64) error {
 			s.waived.Store(overlap())
 			return nil
 		}
-		select {
-		case <-time.After(completePoll):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, completePoll); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -44,16 +44,6 @@ func needsRebuild(err error) bool {
 // expectsRebuild reports whether only a rebuild may create a store in the folder.
 func (o *Options) expectsRebuild() bool { return o.AutoRebuild && datadir.HadStore(o.Dir) }
 
-// pause waits, and reports whether ctx has not ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // rebuilder replaces the store of an engine. The starter uses it until the node runs, and then watch does.
 type rebuilder struct {
 	engine   *Engine

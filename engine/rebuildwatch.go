@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/peers/discovery"
@@ -27,7 +28,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 	marked := r.verdict().State == datadir.Failed
 	copying := r.rebuilt() || rebuilds.HasSpares(r.options.Dir)
 	defer r.claim.Release()
-	for rest := watchEvery; pause(ctx, rest); {
+	for rest := watchEvery; ctxtime.Sleep(ctx, rest) == nil; {
 		began := time.Now()
 		least := watchEvery
 		st, err := e.node.StatusContext(ctx)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/semaphore"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/notes"
 )
 
@@ -131,10 +131,8 @@ func (e *Engine) endEarlierTerm(ctx context.Context, changes uint64) {
 		if err == nil {
 			return
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, e.options.Timing.ElectionMin) != nil {
 			return
-		case <-time.After(e.options.Timing.ElectionMin):
 		}
 	}
 }

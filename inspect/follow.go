@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -40,10 +41,8 @@ func (f *Folder) Follow(ctx context.Context, from wal.Position, visit func(*LogE
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrChanged) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, followEvery) != nil {
 			return nil
-		case <-time.After(followEvery):
 		}
 	}
 }

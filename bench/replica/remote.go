@@ -6,6 +6,7 @@ import (
 	"net/rpc"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/bench/load"
 )
 
@@ -21,10 +22,8 @@ func Dial(ctx context.Context, dir string) (*Remote, error) {
 		if err == nil {
 			return &Remote{client}, nil
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil, fmt.Errorf("reach the child of %s: %w", dir, err)
-		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/bench/replica"
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
 )
 
@@ -122,10 +123,8 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 		if err := r.Check(); err != nil {
 			return loader{}, err
 		}
-		select {
-		case <-ctx.Done():
-			return loader{}, fmt.Errorf("wait for a leader of %s: %w", r.Name, context.Cause(ctx))
-		case <-time.After(5 * time.Millisecond):
+		if err := ctxtime.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return loader{}, fmt.Errorf("wait for a leader of %s: %w", r.Name, err)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/server/value"
 )
 
@@ -100,7 +101,7 @@ func (l *lane) settle(err *Error) {
 		// A request that overtook its predecessor, or met a
 		// closed connection, is repeated without a pause.
 		if tries > 1 || err.Code != codeOutOfTurn && err.Code != codeStale {
-			if sleep(l.a.c.ctx, pauseBefore(tries)) != nil {
+			if ctxtime.Sleep(l.a.c.ctx, pauseBefore(tries)) != nil {
 				return // closed: the batch is dissolved, or will be
 			}
 		}

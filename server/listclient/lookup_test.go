@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
 )
@@ -21,7 +22,7 @@ func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {
 			defer c.Close()
 			takes := map[string]time.Duration{"first.test": slow, "second.test": second}
 			c.dialer.resolver = platform.NewResolver(c.ctx, func(ctx context.Context, host string) ([]string, error) {
-				return []string{"127.0.0.1"}, sleep(ctx, takes[host])
+				return []string{"127.0.0.1"}, ctxtime.Sleep(ctx, takes[host])
 			})
 			c.dialer.connect = func(ctx context.Context, network, _ string) (net.Conn, error) {
 				return dial(ctx, network, addresses[0])

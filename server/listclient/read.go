@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/server/internal/jsonscan"
 	"paxos/server/value"
 )
@@ -252,7 +253,7 @@ func (l *readLane) answer() *Error {
 			return l.r.c.servers.reason(err, since).with(NotDone)
 		}
 		if err.Code != codeStale {
-			sleep(l.r.c.ctx, pauseBefore(tries))
+			ctxtime.Sleep(l.r.c.ctx, pauseBefore(tries))
 		}
 		if !l.dropGone() {
 			return nil

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"paxos/internal/base/ctxtime"
 )
 
 // sender sends each request to the current server, and records which servers work.
@@ -205,7 +207,7 @@ func (l *sender) repeat(r *request, attempt func() *Error) *Error {
 			return l.c.servers.reason(err, since)
 		}
 		last = err
-		if sleep(l.ctx, pauseBefore(tries)) != nil {
+		if ctxtime.Sleep(l.ctx, pauseBefore(tries)) != nil {
 			return l.c.interrupted(l.ctx, NotDone, last)
 		}
 	}
@@ -240,14 +242,4 @@ func (c *Client) sharedSender(only *server, callers func() time.Duration) *sende
 	l := c.newSender(c.ctx, only)
 	l.callers = callers
 	return l
-}
-
-// sleep waits for d, or returns the error of ctx if that ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
 	"paxos/server/value"
@@ -100,7 +101,7 @@ func TestEachAddressOfANameIsTriedWhateverTheirOrder(t *testing.T) {
 		var tried []string
 		c := Connect(t, Config{Servers: []string{"list.test:1"}, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if tried = append(tried, address); address == "silent:1" {
-				return nil, sleep(ctx, time.Hour)
+				return nil, ctxtime.Sleep(ctx, time.Hour)
 			}
 			return dial(ctx, network, behind[address])
 		}})

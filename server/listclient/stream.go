@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/server/value"
 )
 
@@ -66,7 +67,7 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 			err = s.c.interrupted(ctx, NotDone, last)
 		case !err.finalAfter(tries) && time.Since(since) < s.c.cfg.GiveUp:
 			last = err
-			if sleep(ctx, pauseBefore(tries)) == nil {
+			if ctxtime.Sleep(ctx, pauseBefore(tries)) == nil {
 				continue
 			}
 			err = s.c.interrupted(ctx, NotDone, last)

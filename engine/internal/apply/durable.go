@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/notes"
 	"paxos/internal/folder/datadir"
 	"paxos/list"
@@ -41,10 +42,7 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 		case ctx.Err() != nil || errors.Is(err, node.ErrStopped):
 			return node.ErrStopped
 		case err != nil:
-			select {
-			case <-time.After(retryBarrier):
-			case <-ctx.Done():
-			}
+			_ = ctxtime.Sleep(ctx, retryBarrier)
 		}
 	}
 	// This must precede any change of the machine, which may reach a refused position.

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"paxos/internal/base/ctxtime"
 )
 
 // Network has connections in memory that behave like those of TCP. A node is known by the address
@@ -98,12 +100,7 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	}
 	over := link{from: resolve(from), to: resolve(to)}
 	remote := address(over.to)
-	if n.delay > 0 { // see race.NoExpiredTimer
-		select {
-		case <-time.After(2 * n.delay):
-		case <-ctx.Done():
-		}
-	}
+	_ = ctxtime.Sleep(ctx, 2*n.delay)
 	local := address(n.NewAddress())
 	n.mu.Lock()
 	defer n.mu.Unlock()

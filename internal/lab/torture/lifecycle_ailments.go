@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"paxos/internal/base/ctxtime"
 )
 
 // Ailment makes a machine of a Site half dead.
@@ -78,7 +80,7 @@ func (l *lifecycle) staysMember(ctx context.Context, h *host) bool {
 	for _, other := range l.hosts {
 		other.cure()
 	}
-	sleep(ctx, standstill)
+	ctxtime.Sleep(ctx, standstill)
 	return !slices.ContainsFunc(l.survey(ctx), func(s serving) bool { return !s.hasMember(h) })
 }
 

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/server/listclient"
 )
@@ -265,7 +266,7 @@ func (l *lifecycle) endRound(ctx context.Context, r *rand.Rand, c condition) err
 			err = errors.Join(err, l.command(ctx, r, c.cluster(), "member", "remove", theCluster, x.ID.String()))
 		}
 	}
-	sleep(ctx, learnedPatience)
+	ctxtime.Sleep(ctx, learnedPatience)
 	l.view = listclient.Membership{}
 	clear(l.mayLeave)
 	if err := errors.Join(err, l.awaitMajority(ctx, l.refresh), l.audit()); err != nil {

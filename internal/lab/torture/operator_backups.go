@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/storage"
 )
 
@@ -132,7 +133,7 @@ func (o *operator) rehearseNewCluster(ctx context.Context, r *rand.Rand) error {
 	end := o.stop
 	if r.IntN(2) == 0 && !o.mixed() && o.shape.network != "journal" { // otherwise a crash leaves values out of the folder
 		end = o.kill
-		sleep(ctx, learnedPatience)
+		ctxtime.Sleep(ctx, learnedPatience)
 	}
 	copies := o.newPath("copies")
 	var folders []string

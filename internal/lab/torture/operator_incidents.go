@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/server/listclient"
 	"paxos/storage"
 )
@@ -107,7 +108,7 @@ func (o *operator) startEmpty(ctx context.Context, r *rand.Rand) error {
 		if err := o.start(m, o.firstFlags(m)...); err != nil {
 			return err
 		}
-		for began := time.Now(); o.running(m) && ctx.Err() == nil; sleep(ctx, 100*time.Millisecond) {
+		for began := time.Now(); o.running(m) && ctx.Err() == nil; ctxtime.Sleep(ctx, 100*time.Millisecond) {
 			for _, other := range o.homes {
 				if err := o.checkNotDismissed(ctx, other); err != nil {
 					return err

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
@@ -206,7 +207,7 @@ func (o *operator) read(ctx context.Context, r *rand.Rand) error {
 		for i, read := range reads {
 			reading.Go(func() { errs[i] = violation(read()) })
 		}
-		sleep(ctx, drawMoment(r))
+		ctxtime.Sleep(ctx, drawMoment(r))
 		o.crashMember(r)
 		reading.Wait()
 		return errors.Join(errs...)

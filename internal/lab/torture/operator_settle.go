@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/fault"
 	"paxos/internal/sys/terminal"
@@ -56,7 +57,7 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 		return err
 	}
 	// From release 0.4 on, the earlier build chooses a founding id itself. Then there is none that a hold could prevent.
-	sleep(ctx, learnedPatience)
+	ctxtime.Sleep(ctx, learnedPatience)
 	o.held = !slices.ContainsFunc(o.homes, func(m *machine) bool { return o.hasFounding(ctx, m) == nil })
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/torture/report"
@@ -286,7 +287,7 @@ func (r *run) startClients(ctx context.Context, fail func(error)) (stop func()) 
 	for i := range r.Concurrency {
 		c, pace := r.workload.client(i+1, r.random(streamClients+uint64(i))), r.random(streamPace+uint64(i))
 		clients.Go(func() {
-			for ; running.Err() == nil; sleep(running, stagger(r.Rate, r.Concurrency, pace)) {
+			for ; running.Err() == nil; ctxtime.Sleep(running, stagger(r.Rate, r.Concurrency, pace)) {
 				if _, err := c.one(ctx); err != nil {
 					fail(&checked{checkAnswers, err})
 					return
@@ -333,7 +334,7 @@ func untilDone(ctx context.Context, c client) bool {
 		if done || err != nil {
 			return done
 		}
-		sleep(ctx, 10*time.Millisecond)
+		ctxtime.Sleep(ctx, 10*time.Millisecond)
 	}
 	return false
 }
@@ -362,7 +363,7 @@ func (r *run) reportProgress(ctx context.Context) (stop func()) {
 			phase, _ := r.phase.Load().(string)
 			active, _ := r.schedule.names.Load().([]string)
 			r.Progress(Progress{Phase: phase, Elapsed: time.Since(began), Counts: r.recorder.Counts(), Active: active})
-			sleep(ctx, reportEvery)
+			ctxtime.Sleep(ctx, reportEvery)
 		}
 	})
 	return func() {

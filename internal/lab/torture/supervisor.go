@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
 )
 
@@ -52,7 +53,7 @@ func newSupervisor(f *fleet) *supervisor {
 
 // run restarts members until ctx ends or a member exits unexpectedly.
 func (k *supervisor) run(ctx context.Context) error {
-	for ; ctx.Err() == nil; sleep(ctx, superviseEvery) {
+	for ; ctx.Err() == nil; ctxtime.Sleep(ctx, superviseEvery) {
 		if err := k.restartEnded(); err != nil {
 			return err
 		}

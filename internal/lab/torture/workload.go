@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
 )
 
@@ -44,16 +45,6 @@ type client interface {
 	// one runs one operation and reports whether it succeeded. An error, of the
 	// workload itself or for an answer that violates the interface, ends the run.
 	one(ctx context.Context) (done bool, err error)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	if d <= 0 {
-		return
-	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // stagger returns the pause after an operation that keeps all clients together at
@@ -187,7 +178,7 @@ func retry(ctx context.Context, ready func(context.Context) error) error {
 	defer cancel()
 	why := ready(ctx)
 	for why != nil {
-		sleep(ctx, 50*time.Millisecond)
+		ctxtime.Sleep(ctx, 50*time.Millisecond)
 		err := ready(ctx)
 		if err != nil && ctx.Err() != nil { // err may be only the timeout itself
 			return fmt.Errorf("%w: %w", context.Cause(ctx), why)

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/platform"
 	"paxos/node"
 	"paxos/storage"
@@ -68,9 +69,7 @@ func (t *Tracker) WatchAddress(ctx context.Context) {
 			}
 			return
 		}
-		select {
-		case <-time.After(t.finder.patience.SeekEvery):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, t.finder.patience.SeekEvery) != nil {
 			return
 		}
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/sys/httpx/bearer"
 	"paxos/node"
@@ -114,10 +115,8 @@ func (s *finder) awaitMembership(ctx context.Context, o Options) (m membership, 
 		if (o.Patient || errors.Is(err, bearer.ErrPeerToken)) && ctx.Err() == nil {
 			report.log(s.log, s.identity.Self, err)
 		}
-		select {
-		case <-time.After(s.patience.JoinEvery):
-		case <-ctx.Done():
-			return m, context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, s.patience.JoinEvery); err != nil {
+			return m, err
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
@@ -150,10 +151,8 @@ func (f *Founder) Await(ctx context.Context) (join string, err error) {
 			remindAt = time.Now().Add(waitReportEvery)
 			f.options.Log.Warn("this server has no store, and waits for its peers", "dir", f.options.Dir, "reason", f.Waits())
 		}
-		select {
-		case <-time.After(f.finder.patience.JoinEvery):
-		case <-ctx.Done():
-			return "", context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, f.finder.patience.JoinEvery); err != nil {
+			return "", err
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/peers/reach"
@@ -155,9 +156,7 @@ func (t *Tracker) greetAtStart(ctx context.Context, address string) {
 		case t.identity.memberAt(address) != 0, !slices.Contains(t.finder.known, address):
 			return
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

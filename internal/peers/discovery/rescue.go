@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/progress"
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/version"
@@ -248,10 +249,8 @@ func (r *Rescue) RepairHead(ctx context.Context, head []byte) error {
 		if err := r.fetchTail(ctx, head); err == nil || IsRefusal(err) || time.Now().After(end) {
 			return err
 		}
-		select {
-		case <-time.After(r.finder.patience.JoinEvery):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, r.finder.patience.JoinEvery); err != nil {
+			return err
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/notes"
 	"paxos/node"
@@ -77,9 +78,7 @@ func (t *Tracker) Run(ctx context.Context) {
 		if !recorded { // the other nodes need its announcement
 			every = t.finder.patience.JoinEvery
 		}
-		select {
-		case <-time.After(every):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, every) != nil {
 			return
 		}
 		t.switchAddresses()

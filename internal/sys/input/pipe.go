@@ -5,6 +5,8 @@ import (
 	"context"
 	"io"
 	"time"
+
+	"paxos/internal/base/ctxtime"
 )
 
 const (
@@ -94,10 +96,7 @@ func (p *Pipe) await(read <-chan readResult) readResult {
 // the end of the pipe can overtake the signal. Half a line would then pass for the last one.
 func (p *Pipe) causeOfEOF() error {
 	if p.inLine {
-		select {
-		case <-p.ctx.Done():
-		case <-time.After(signalTime):
-		}
+		_ = ctxtime.Sleep(p.ctx, signalTime)
 	}
 	return cmp.Or(p.ctx.Err(), io.EOF)
 }

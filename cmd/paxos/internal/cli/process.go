@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/system"
 	"paxos/node"
 	"paxos/storage"
@@ -68,9 +69,7 @@ func RetryUntilUp[T any](ctx context.Context, log hclog.Logger, open func() (T, 
 		if !waits {
 			log.Warn("waiting for a missing address or network interface", "error", err)
 		}
-		select {
-		case <-time.After(upPause):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, upPause) != nil {
 			return opened, err
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/runs"
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
@@ -88,9 +89,7 @@ func (d *discovery) run(ctx context.Context) (self config.Server, l *net.TCPList
 		if self, reasons = d.queryAll(ctx); self.ID.Valid() {
 			return self, d.closeExcept(bindAddress(self, d.listen)), nil
 		}
-		select {
-		case <-time.After(discoverPause):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, discoverPause) != nil {
 			d.closeExcept("")
 			return self, nil, fmt.Errorf("detect this server's line in the cluster file: %w; set it with --node HOST:PORT; tried: %w",
 				context.Cause(ctx), errors.Join(append(reasons, busy...)...))

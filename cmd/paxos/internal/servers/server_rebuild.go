@@ -7,6 +7,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/engine"
+	"paxos/internal/base/ctxtime"
 )
 
 // restartPause is the time between the failure of a store and the next start.
@@ -34,9 +35,7 @@ func (s *listServer) serveAndRebuild(ctx context.Context) error {
 		}
 		life.log.Error("the store has failed; starting again to rebuild it", "error", err)
 		s.metrics.Close()
-		select {
-		case <-time.After(restartPause):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, restartPause) != nil {
 			return nil
 		}
 		if s.metrics, err = s.flags.monitoring.Listen(); err != nil {

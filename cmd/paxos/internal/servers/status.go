@@ -11,6 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/terminal"
 )
 
@@ -156,10 +157,8 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 		if !terminal.Is(out) && !f.json {
 			fmt.Fprintln(out)
 		}
-		select {
-		case <-cmd.Context().Done():
+		if ctxtime.Sleep(cmd.Context(), statusEvery) != nil {
 			return nil
-		case <-time.After(statusEvery):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
 )
 
@@ -66,10 +67,8 @@ func (c *Cluster) keep(ctx context.Context, i int, restart func(*Ended, time.Dur
 		}
 		pause := rtt.BackOff(backOffMin, backOffMax, failures)
 		restart(ended, pause)
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, pause) != nil {
 			return nil
-		case <-time.After(pause):
 		}
 		failures++
 		if err := c.Start(i); err != nil {

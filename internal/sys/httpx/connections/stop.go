@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/system"
 )
 
@@ -50,9 +51,7 @@ func emptyQueue(listener uintptr) {
 // AwaitQuiet waits until no connection has a request, or is about to get one. Its error is that of ctx.
 func (l *Limit) AwaitQuiet(ctx context.Context) error {
 	for !l.quiet() {
-		select {
-		case <-time.After(stopStep):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, stopStep) != nil {
 			return ctx.Err()
 		}
 	}

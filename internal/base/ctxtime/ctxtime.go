@@ -1,0 +1,21 @@
+// Package ctxtime has a sleep that a context can end.
+package ctxtime
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep waits for d, or until ctx ends, and then returns the cause of that end.
+// It returns nil if d has passed first.
+func Sleep(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return context.Cause(ctx) // see race.NoExpiredTimer
+	}
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
