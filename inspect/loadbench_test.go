@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/node"
 )
 
@@ -106,10 +106,8 @@ func BenchmarkALoadedNodeWhileItIsInspected(b *testing.B) {
 	}
 	must(b, turn.Close())
 	must(b, child.Wait())
-	slices.Sort(ratios)
-	slices.Sort(rates)
-	b.ReportMetric(ratios[len(ratios)/2], "ratio")
-	b.ReportMetric(rates[len(rates)/2], "appends/s")
+	b.ReportMetric(stats.Median(ratios), "ratio")
+	b.ReportMetric(stats.Median(rates), "appends/s")
 	b.ReportMetric(float64(verified.Load()), "verified")
 }
 

@@ -4,8 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"time"
+
+	"paxos/internal/base/stats"
 )
 
 // RoundTrip returns the median time in which a byte crosses a TCP connection on the loopback and returns.
@@ -33,8 +34,7 @@ func RoundTrip() (time.Duration, error) {
 		}
 		times[i] = time.Since(began)
 	}
-	slices.Sort(times)
-	return times[len(times)/2], nil
+	return stats.Median(times), nil
 }
 
 // pass sends a byte from one end of a connection to the other.

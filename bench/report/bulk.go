@@ -7,6 +7,7 @@ import (
 
 	"paxos/bench/compare"
 	"paxos/bench/listload"
+	"paxos/internal/base/stats"
 	"paxos/internal/sys/terminal"
 )
 
@@ -28,7 +29,7 @@ func (r Report) task(system string, task compare.Task) taskResult {
 	if len(elapsed) == 0 {
 		return taskResult{}
 	}
-	return taskResult{rounds: len(elapsed), seconds: middle(elapsed).Seconds(), p99: middle(p99s)}
+	return taskResult{rounds: len(elapsed), seconds: stats.Median(elapsed).Seconds(), p99: stats.Median(p99s)}
 }
 
 // catchUps describes the list, and returns a row for each system whose member was replaced.

@@ -8,6 +8,7 @@ import (
 
 	"paxos/bench/compare"
 	"paxos/bench/measure"
+	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/chart"
 	"paxos/internal/sys/newfile"
 )
@@ -25,7 +26,7 @@ func (r Report) longRuns() string {
 			number(mean(rates[:third])),
 			number(mean(rates[len(rates)-third:])),
 			number(slices.Min(rates)),
-			number(middle(pointFigures(run, p99Milliseconds))),
+			number(stats.Median(pointFigures(run, p99Milliseconds))),
 			number(slices.Max(pointFigures(run, anonymousMiB))),
 			number(slices.Max(pointFigures(run, diskGB))),
 		)
@@ -54,7 +55,7 @@ func (r Report) stalls() string {
 // delaysDuring returns the delays of the intervals that the longest write of the point last can have spanned.
 func delaysDuring(run compare.Timeline, last int) (d measure.Delays) {
 	// A busy hypervisor withholds time in every second. Only the excess can explain why one write stands out.
-	usual := middle(pointFigures(run, func(p compare.Point) time.Duration { return p.Withheld }))
+	usual := stats.Median(pointFigures(run, func(p compare.Point) time.Duration { return p.Withheld }))
 	// The write may have ended at the very start of its interval, so its length is rounded up.
 	earlier := int((run.Points[last].Max + compare.Interval - 1) / compare.Interval)
 	for _, p := range run.Points[max(last-earlier, 0) : last+1] {

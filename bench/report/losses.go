@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"paxos/bench/compare"
+	"paxos/internal/base/stats"
 )
 
 // margin is the factor below which a difference is within the noise of the measurement.
@@ -105,7 +106,7 @@ func (r Report) failOverRanking() ranking {
 	k := ranking{condition: r.Conditions[0].Name, load: "kill -9 of the leader", figure: "fail-over, ms"}
 	for _, s := range r.Systems {
 		if len(s.FailOvers) > 0 {
-			k.scores = append(k.scores, score{system: s, value: inMilliseconds(middle(s.FailOvers))})
+			k.scores = append(k.scores, score{system: s, value: inMilliseconds(stats.Median(s.FailOvers))})
 		}
 	}
 	return k

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paxos/bench/compare"
+	"paxos/internal/base/stats"
 )
 
 // Report is the result of a comparison.
@@ -170,10 +171,5 @@ func figures[T cmp.Ordered](samples []compare.Sample, figure func(compare.Sample
 
 // median returns the median of a figure.
 func median[T cmp.Ordered](samples []compare.Sample, figure func(compare.Sample) T) T {
-	return middle(figures(samples, figure))
-}
-
-// middle returns the median; of two middle values, the lesser.
-func middle[T cmp.Ordered](all []T) T {
-	return slices.Sorted(slices.Values(all))[(len(all)-1)/2]
+	return stats.Median(figures(samples, figure))
 }

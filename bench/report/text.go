@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/sys/terminal"
 )
 
@@ -64,7 +65,7 @@ func (r Report) failOvers() string {
 	t := newTable("system", "fail-over, ms", "shortest", "longest", "kills")
 	for _, s := range r.Systems {
 		if all := s.FailOvers; len(all) > 0 {
-			t.row(s.Name, milliseconds(middle(all)), milliseconds(slices.Min(all)), milliseconds(slices.Max(all)), fmt.Sprint(len(all)))
+			t.row(s.Name, milliseconds(stats.Median(all)), milliseconds(slices.Min(all)), milliseconds(slices.Max(all)), fmt.Sprint(len(all)))
 		}
 	}
 	return t.String()

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/cluster"
@@ -79,8 +79,7 @@ func medians[T any](rounds, count int, rate func(T) float64, measure func(round,
 	}
 	cells := make([]T, count)
 	for i, all := range samples {
-		slices.SortFunc(all, func(a, b T) int { return cmp.Compare(rate(a), rate(b)) })
-		cells[i] = all[(len(all)-1)/2]
+		cells[i] = stats.MedianFunc(all, func(a, b T) int { return cmp.Compare(rate(a), rate(b)) })
 	}
 	return cells, nil
 }

@@ -1,15 +1,14 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
@@ -291,15 +290,11 @@ func growth(samples []Sample, figure func(*Sample) float64) float64 {
 	return ratio(medianOf(samples[len(samples)-quarter:], figure), medianOf(samples[:quarter], figure))
 }
 
-// medianOf returns the median of a figure; of two middle values, the greater.
+// medianOf returns the median of a figure.
 func medianOf[T any](some []T, figure func(*T) float64) float64 {
 	var all []float64
 	for i := range some {
 		all = append(all, figure(&some[i]))
 	}
-	if len(all) == 0 {
-		return 0
-	}
-	slices.SortFunc(all, cmp.Compare[float64])
-	return all[len(all)/2]
+	return stats.Median(all)
 }

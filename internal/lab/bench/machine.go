@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
@@ -80,9 +81,7 @@ func Fdatasync(dir string, atOnce int) (time.Duration, error) {
 	if err := writers.Wait(); err != nil {
 		return 0, fmt.Errorf("measure fdatasync: %w", err)
 	}
-	took := slices.Concat(all...)
-	slices.Sort(took)
-	return took[len(took)/2], nil
+	return stats.Median(slices.Concat(all...)), nil
 }
 
 // fsyncFile times fdatasyncs of blocks that were written before.
