@@ -47,7 +47,7 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 	if info.RoundTripP50, err = measure.RoundTrip(); err != nil {
 		return err
 	}
-	before, err := measure.ReadTicks()
+	before, err := measure.ReadCPUTime()
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 	if err := j.logs(ctx); err != nil {
 		return err
 	}
-	after, err := measure.ReadTicks()
+	after, err := measure.ReadCPUTime()
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,7 @@ func (j *job) longRun(ctx context.Context, l LongRun) error {
 	}
 	defer os.Remove(path)
 	defer file.Close()
-	stopWitness, err := measure.Witness{File: file, Ticks: measure.ReadTicks, Interval: Interval, Intervals: int(p.Duration / Interval)}.Start()
+	stopWitness, err := measure.Witness{File: file, CPUTime: measure.ReadCPUTime, Interval: Interval, Intervals: int(p.Duration / Interval)}.Start()
 	if err != nil {
 		return err
 	}

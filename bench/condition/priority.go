@@ -1,10 +1,7 @@
 package condition
 
 import (
-	"fmt"
-	"os"
-	"strconv"
-
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 )
 
@@ -21,10 +18,8 @@ func RaisePriority(pid int) (restore func()) {
 
 // renice sets the nice value of all threads of a process, as far as that is permitted.
 func renice(pid, nice int) {
-	threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
+	threads, _ := procfs.AllThreads(pid)
 	for _, t := range threads {
-		if id, err := strconv.Atoi(t.Name()); err == nil {
-			_ = unix.Setpriority(unix.PRIO_PROCESS, id, nice)
-		}
+		_ = unix.Setpriority(unix.PRIO_PROCESS, t.PID, nice)
 	}
 }

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/procfs"
+
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/testutil/ensure"
 )
@@ -161,12 +163,12 @@ func TestWrittenCountsWhatTheDiskWrote(t *testing.T) {
 }
 
 func TestStolenTimeIsAShareOfTheTimeThatWasWanted(t *testing.T) {
-	before, err := parseTicks("cpu  10 1 5 1000 7 1 3 2 0 0\ncpu0 1 1 1 1 1 1 1 1 0 0\n")
-	after, again := parseTicks("cpu  50 1 35 9000 70 1 8 27 0 0\n")
-	if got := after.StolenSince(before); err != nil || again != nil || got != 0.25 {
-		t.Errorf("%v, %v, %v; want 0.25", got, err, again)
+	before := cpuTimeOf(procfs.CPUStat{User: 10, Nice: 1, System: 5, Idle: 1000, Iowait: 7, IRQ: 1, SoftIRQ: 3, Steal: 2})
+	after := cpuTimeOf(procfs.CPUStat{User: 50, Nice: 1, System: 35, Idle: 9000, Iowait: 70, IRQ: 1, SoftIRQ: 8, Steal: 27})
+	if got := after.StolenSince(before); got != 0.25 {
+		t.Errorf("%v, want 0.25", got)
 	}
-	if now, err := ReadTicks(); err != nil || now.Used == 0 {
+	if now, err := ReadCPUTime(); err != nil || now.Used == 0 {
 		t.Errorf("%+v, %v", now, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/prometheus/procfs"
 	"golang.org/x/sys/unix"
 
 	"paxos/internal/lab/local/process"
@@ -55,18 +56,14 @@ func tracepoint(call string) (uint64, error) {
 
 // open counts one system call of all threads of a process. Threads that end meanwhile are skipped.
 func (s *Syncs) open(id uint64, p *process.Process) error {
-	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.Pid()))
+	threads, err := procfs.AllThreads(p.Pid())
 	if err != nil {
 		return fmt.Errorf("list the threads of %s: %w", p, err)
 	}
 	for _, t := range threads {
-		tid, err := strconv.Atoi(t.Name())
-		if err != nil {
-			return fmt.Errorf("a thread of %s: %w", p, err)
-		}
 		attr := unix.PerfEventAttr{Type: unix.PERF_TYPE_TRACEPOINT, Config: id, Bits: unix.PerfBitInherit}
 		attr.Size = uint32(unsafe.Sizeof(attr))
-		fd, err := unix.PerfEventOpen(&attr, tid, -1, -1, unix.PERF_FLAG_FD_CLOEXEC)
+		fd, err := unix.PerfEventOpen(&attr, t.PID, -1, -1, unix.PERF_FLAG_FD_CLOEXEC)
 		if errors.Is(err, unix.ESRCH) {
 			continue
 		}

@@ -6,6 +6,9 @@ import (
 	"os"
 	"time"
 
+	"github.com/prometheus/procfs"
+
+	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
 )
 
@@ -71,10 +74,8 @@ func (i idleness) await(ctx context.Context, all []*process.Process, most time.D
 		if err != nil {
 			return false, err
 		}
-		select {
-		case <-time.After(i.window):
-		case <-ctx.Done():
-			return false, context.Cause(ctx)
+		if err := ctxtime.Sleep(ctx, i.window); err != nil {
+			return false, err
 		}
 		after, err := Of(all)
 		if err != nil {
@@ -92,31 +93,29 @@ func (i idleness) holds(before, after process.Usage) bool {
 	return float64(after.CPU-before.CPU) <= i.cores*float64(i.window) && after.Written-before.Written < i.bytes
 }
 
-// Ticks is the time of all processors since the system started, in ticks of the kernel's clock.
-type Ticks struct {
-	Used   uint64 // by this machine
-	Stolen uint64 // wanted by this machine, but given to others by its hypervisor
+// CPUTime is the time of all processors since the system started.
+type CPUTime struct {
+	Used   time.Duration // by this machine
+	Stolen time.Duration // wanted by this machine, but given to others by its hypervisor
 }
 
-// ReadTicks returns the current Ticks.
-func ReadTicks() (Ticks, error) {
-	stat, err := os.ReadFile("/proc/stat")
+// ReadCPUTime returns the current CPUTime.
+func ReadCPUTime() (CPUTime, error) {
+	proc, err := procfs.NewDefaultFS()
 	if err != nil {
-		return Ticks{}, err
+		return CPUTime{}, err
 	}
-	return parseTicks(string(stat))
+	stat, err := proc.Stat()
+	return cpuTimeOf(stat.CPUTotal), err
 }
 
-func parseTicks(stat string) (Ticks, error) {
-	var user, nice, system, idle, ioWait, irq, softIRQ, steal uint64
-	if _, err := fmt.Sscanf(stat, "cpu %d %d %d %d %d %d %d %d", &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ, &steal); err != nil {
-		return Ticks{}, fmt.Errorf("read /proc/stat: %w", err)
-	}
-	return Ticks{Used: user + nice + system + irq + softIRQ, Stolen: steal}, nil
+func cpuTimeOf(c procfs.CPUStat) CPUTime {
+	seconds := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
+	return CPUTime{Used: seconds(c.User + c.Nice + c.System + c.IRQ + c.SoftIRQ), Stolen: seconds(c.Steal)}
 }
 
 // StolenSince returns the share of the wanted time that was stolen since an earlier moment.
-func (t Ticks) StolenSince(earlier Ticks) float64 {
+func (t CPUTime) StolenSince(earlier CPUTime) float64 {
 	stolen := t.Stolen - earlier.Stolen
 	return float64(stolen) / float64(max(stolen+t.Used-earlier.Used, 1))
 }

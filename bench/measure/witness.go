@@ -13,9 +13,6 @@ import (
 // witnessPause is the time for which a witness sleeps between two samples.
 const witnessPause = 20 * time.Millisecond
 
-// tick is the unit of /proc/stat (USER_HZ).
-const tick = 10 * time.Millisecond
-
 // Delays are what a Witness recorded in one interval. A sync or a late timer counts in each interval that it overlaps.
 type Delays struct {
 	Withheld time.Duration `json:"withheld_ns"`     // CPU time that the hypervisor withheld, of all processors together
@@ -25,8 +22,8 @@ type Delays struct {
 
 // Witness records the delays of the machine beside a measured system, without using that system.
 type Witness struct {
-	File      vfs.File              // on the disk of the system; its first block is overwritten
-	Ticks     func() (Ticks, error) // ReadTicks, except in tests
+	File      vfs.File                // on the disk of the system; its first block is overwritten
+	CPUTime   func() (CPUTime, error) // ReadCPUTime, except in tests
 	Interval  time.Duration
 	Intervals int // how many are recorded
 }
@@ -37,7 +34,7 @@ func (w Witness) Start() (stop func() ([]Delays, error), err error) {
 	if err := w.overwrite(); err != nil {
 		return nil, err
 	}
-	before, err := w.Ticks()
+	before, err := w.CPUTime()
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +61,7 @@ func (w Witness) Start() (stop func() ([]Delays, error), err error) {
 	loops.Go(func() error {
 		for due := begin.Add(witnessPause); ctx.Err() == nil; {
 			time.Sleep(time.Until(due))
-			ticks, err := w.Ticks()
+			cpu, err := w.CPUTime()
 			if err != nil {
 				return err
 			}
@@ -74,9 +71,9 @@ func (w Witness) Start() (stop func() ([]Delays, error), err error) {
 			}
 			// The kernel reports withheld time only afterwards, so it belongs to the start of the wait.
 			if i := index(due); i < len(all) {
-				all[i].Withheld += time.Duration(ticks.Stolen-before.Stolen) * tick
+				all[i].Withheld += cpu.Stolen - before.Stolen
 			}
-			before = ticks
+			before = cpu
 			due = now.Add(witnessPause)
 		}
 		return nil

@@ -31,20 +31,20 @@ func stallAt(at, length time.Duration) func() bool {
 }
 
 // witnessed returns the first four seconds of a witness that runs for five. It needs the fake clock of synctest.
-func witnessed(t *testing.T, sync func() error, ticks func() (Ticks, error)) ([]Delays, error) {
-	stop, err := Witness{File: fakeFile{sync: sync}, Ticks: ticks, Interval: time.Second, Intervals: 4}.Start()
+func witnessed(t *testing.T, sync func() error, cpu func() (CPUTime, error)) ([]Delays, error) {
+	stop, err := Witness{File: fakeFile{sync: sync}, CPUTime: cpu, Interval: time.Second, Intervals: 4}.Start()
 	must(t, err)
 	time.Sleep(5 * time.Second)
 	return stop()
 }
 
-func noTicks() (Ticks, error) { return Ticks{}, nil }
+func noCPUTime() (CPUTime, error) { return CPUTime{}, nil }
 
 func TestASlowSyncCountsInTheSecondsThatItOverlapsAndDoesNotDelayTheTimer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slow = 700 * time.Millisecond
 		stall := stallAt(1600*time.Millisecond, slow)
-		got, err := witnessed(t, func() error { stall(); return nil }, noTicks)
+		got, err := witnessed(t, func() error { stall(); return nil }, noCPUTime)
 		if want := []Delays{{}, {Sync: slow}, {Sync: slow}, {}}; err != nil || !slices.Equal(got, want) {
 			t.Errorf("delays %v, error %v, want %v", got, err, want)
 		}
@@ -55,11 +55,11 @@ func TestAPauseCountsInTheSecondsThatItOverlapsAndItsWithheldTimeInTheFirst(t *t
 	synctest.Test(t, func(t *testing.T) {
 		const pause = 700 * time.Millisecond
 		stall := stallAt(1600*time.Millisecond, pause)
-		got, err := witnessed(t, func() error { return nil }, func() (Ticks, error) {
+		got, err := witnessed(t, func() error { return nil }, func() (CPUTime, error) {
 			if stall() {
-				return Ticks{Stolen: 1070}, nil
+				return CPUTime{Stolen: 10700 * time.Millisecond}, nil
 			}
-			return Ticks{Stolen: 1000}, nil
+			return CPUTime{Stolen: 10 * time.Second}, nil
 		})
 		if want := []Delays{{}, {Late: pause, Withheld: pause}, {Late: pause}, {}}; err != nil || !slices.Equal(got, want) {
 			t.Errorf("delays %v, error %v, want %v", got, err, want)
@@ -76,7 +76,7 @@ func TestAWitnessReportsAFailedSync(t *testing.T) {
 				return failed
 			}
 			return nil
-		}, noTicks)
+		}, noCPUTime)
 		if !errors.Is(err, failed) {
 			t.Errorf("error %v", err)
 		}

@@ -4,33 +4,28 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strings"
 	"testing"
+
+	"github.com/prometheus/procfs"
 
 	"paxos/internal/lab/testutil/needs"
 	"paxos/storage/kv/pages"
 )
 
 // written returns the number of bytes that this process has passed to write calls.
-func written(t *testing.T) (n int) {
+func written(t *testing.T) int {
 	t.Helper()
 	needs.Linux(t, "/proc has the number of bytes written")
-	text, err := os.ReadFile("/proc/self/io")
+	self, err := procfs.Self()
 	must(t, err)
-	for line := range strings.Lines(string(text)) {
-		if _, err := fmt.Sscanf(line, "wchar: %d", &n); err == nil {
-			return n
-		}
-	}
-	t.Fatal("/proc/self/io has no wchar")
-	return 0
+	counts, err := self.IO()
+	must(t, err)
+	return int(counts.WChar)
 }
 
 func TestALargeValueIsNotWrittenAgainForThoseAfterIt(t *testing.T) {
