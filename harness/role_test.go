@@ -117,25 +117,12 @@ true
 	}
 }
 
+// The flag --interface would override the environment and the config file.
 func TestTheInterfaceIsLoopbackUnlessNamed(t *testing.T) {
-	for _, c := range []struct{ name, env, config, want string }{
-		{"nothing named", "", classicConfig, "lo"},
-		{"by the environment", "PAXOS_INTERFACE=eth7", classicConfig, ""},
-		{"by the config", "", classicConfig + "\tinterface eth7", ""},
-		{"in a comment", "", classicConfig + "# interface eth7\n", "lo"},
-		{"behind a byte-order mark", "", "\uFEFFinterface eth7\n" + classicConfig, ""},
-		{"in UTF-16", "", "\xFF\xFE" + strings.Join(strings.Split(classicConfig+"interface eth7\r\n", ""), "\x00") + "\x00", ""},
-		{"with CR as line ends", "", strings.ReplaceAll(classicConfig+"interface eth7\n", "\n", "\r"), ""},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			p := newFakeWorkspace(t)
-			p.write("paxos.conf", c.config)
-			p.env = append(p.env, c.env)
-			p.run(p.script("run.sh", oneAcceptor))
-			if got := readStarts(t, p.dir)[0].flag("--interface"); got != c.want {
-				t.Errorf("--interface %q, want %q", got, c.want)
-			}
-		})
+	p := newFakeWorkspace(t)
+	p.run(p.script("run.sh", oneAcceptor))
+	if s := readStarts(t, p.dir)[0]; s.flag("--default-interface") != "lo" || s.has("--interface") {
+		t.Errorf("arguments %q, want only --default-interface lo", s.Args)
 	}
 }
 

@@ -36,7 +36,7 @@ main() {
     local flags=(--id "$id" --config "$conf")
     # A harness has no key, and may name an interface or addresses to run on several hosts.
     export PAXOS_INSECURE=${PAXOS_INSECURE:-true}
-    names_interface || flags+=(--interface lo)
+    flags+=(--default-interface lo) # without such a name, all roles are on one host
     choose_place
     [[ -n $run_key ]] && flags+=(--run-key "$run_key")
     if [[ $role != client ]]; then
@@ -91,16 +91,6 @@ find_binary() {
 
 in_source_tree() {
     [[ -f $1/go.mod && -d $1/cmd/paxos ]]
-}
-
-# ---- the network interface -----------------------------------------------------------------------------------------
-
-# names_interface succeeds if the environment or the config file names a network
-# interface. Otherwise all roles are on one host and use its loopback interface. Like the
-# binary, it accepts files with a byte-order mark, in UTF-16, and with any line endings.
-names_interface() {
-    [[ -n ${PAXOS_INTERFACE-} ]] && return
-    LC_ALL=C grep -qaE $'^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)?[ \t]*interface[ \t]|^[^#]*"interface"[ \t]*:' <(LC_ALL=C tr -d '\0' <"$conf" | tr '\r' '\n')
 }
 
 # ---- the data folder -----------------------------------------------------------------------------------------------

@@ -81,6 +81,30 @@ func TestOnlyAKeyOrInsecureLeadsBeyondLoopback(t *testing.T) {
 	})
 }
 
+func TestTheInterfaceOfTheHarnessYieldsToEverySetting(t *testing.T) {
+	harness := setting{env: "PAXOS_INSECURE=true", flags: "--default-interface lo"}
+	for name, c := range map[string]struct {
+		setting
+		want string
+	}{
+		"nothing named":            {setting{config: testConfig}, "lo"},
+		"with a key":               {setting{config: testConfig + "key_file the.key\n"}, "lo"},
+		"in a comment":             {setting{config: testConfig + "# interface eth7\n"}, "lo"},
+		"by the flag":              {setting{config: testConfig, flags: "--interface eth7"}, "eth7"},
+		"by the environment":       {setting{config: testConfig, env: "PAXOS_INTERFACE=eth7"}, "eth7"},
+		"by the config":            {setting{config: testConfig + "\tinterface eth7"}, "eth7"},
+		"behind a byte-order mark": {setting{config: "\uFEFFinterface eth7\n" + testConfig}, "eth7"},
+		"in UTF-16":                {setting{config: "\xFF\xFE" + strings.Join(strings.Split(testConfig+"interface eth7\r\n", ""), "\x00") + "\x00"}, "eth7"},
+		"with CR as line ends":     {setting{config: strings.ReplaceAll(testConfig+"interface eth7\n", "\n", "\r")}, "eth7"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got, err := harness.with(c.setting).resolve(t); err != nil || got.config.Interface != c.want {
+				t.Errorf("interface %q, %v; want %q", got.config.Interface, err, c.want)
+			}
+		})
+	}
+}
+
 func TestTheDefaultInterfaceIsLoopbackOnlyWithoutAKey(t *testing.T) {
 	uses := func(config, want string) func(*testing.T, setting) {
 		return func(t *testing.T, s setting) {

@@ -46,6 +46,8 @@ type Flags struct {
 	receiveBuffer int
 	monitoring    cli.Monitoring
 
+	defaultInterface string // for harness/paxos/role.sh, which does not read the config file
+
 	// For roles with a store.
 	dataDir    string
 	init       bool
@@ -61,6 +63,8 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	flags.Uint32Var(&f.id, "id", 0, "number `N` of this "+role.String()+", from 1")
 	_ = cmd.MarkFlagRequired("id")
 	f.RegisterNetwork(cmd)
+	flags.StringVar(&f.defaultInterface, "default-interface", "", "interface if no flag, variable or config key names one, for the harness's scripts")
+	_ = flags.MarkHidden("default-interface")
 	cli.FlagsAsArguments(cmd, 0, "id", "config")
 	cmd.Long += fmt.Sprintf("\n\n%s\n\n'paxos %s N FILE' is short for --id and --config.", loopbackHelp, role)
 	cli.QueueStderr(cmd)
@@ -181,7 +185,7 @@ func (f *Flags) loadConfig(cmd *cobra.Command) (config.Config, error) {
 			return c, err
 		}
 	}
-	c.Interface = cli.FlagOrEnv(cmd, "interface", cli.EnvInterface, c.Interface)
+	c.Interface = cli.FlagOrEnv(cmd, "interface", cli.EnvInterface, cmp.Or(c.Interface, f.defaultInterface))
 	c.Cluster = cli.FlagOrEnv(cmd, "cluster", cli.EnvCluster, c.Cluster)
 	c.KeyFile = cmp.Or(f.keyFile, c.KeyFile) // resolve has applied the variable
 	if c.Peers != nil && c.Cluster == "" {
