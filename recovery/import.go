@@ -35,6 +35,7 @@ type Import struct {
 	MaxValue int
 	// Lenient keeps a line that cannot be a value as text, even a comment. A byte that is not valid UTF-8
 	// becomes four characters, such as \xfc. A line that is too long becomes several values.
+	// Without Lenient, a NUL in the first line is an error, too.
 	Lenient bool
 	// Changed, if not nil, is called with the number of each such line when it
 	// is read, unless the journal records its first value as appended.
@@ -127,11 +128,9 @@ func (m *Import) begin(ctx context.Context) {
 		m.pipe = input.NewPipe(ctx, in)
 		in = m.pipe
 	}
+	m.lines = newValueLines(input.Text(in), m.Format)
 	if m.Lenient {
-		m.lines = newValueLines(input.DirtyText(in), m.Format)
 		m.lines.leniency = &leniency{strict: m.strictValues(), reported: m.Journal.Done, report: m.Changed}
-	} else {
-		m.lines = newValueLines(input.Text(in), m.Format)
 	}
 	m.lines.setLimit(cmp.Or(m.MaxValue, protocol.MaxPayload))
 	m.lines.recorded = max(m.Journal.Done, m.Journal.Ahead)

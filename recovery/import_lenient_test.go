@@ -55,7 +55,7 @@ func TestALenientImportKeepsEveryLine(t *testing.T) {
 		{JSONLines, "{\"value\":1}\n{}\n{\"value\":2}\n", `1 "{}" 2`, "[2]"},
 		{PlainText, "\x00a\nb\n", `"\u0000a" "b"`, "[]"},
 		{PlainText, "a\x00\nb\n", `"a\u0000" "b"`, "[]"},
-		{PlainText, "\xff\xfe\x3d\xd8\n\x00\x3d\xd8\x00\xde\n\x00\x3d\xd8", `"\\xed\\xa0" "\\xbd" "😀" "\\xed\\xa0" "\\xbd"`, "[1 3]"},
+		{PlainText, "\xff\xfe\x3d\xd8\n\x00\x3d\xd8\x00\xde\n\x00\x3d\xd8", "\"\uFFFD\" \"😀\" \"\uFFFD\"", "[]"},
 	} {
 		withLenientRig(t, func(t *testing.T, r *pipeRig) {
 			r.format = c.format

@@ -126,6 +126,9 @@ func (l *valueLines) scan() ([]byte, error) {
 		if len(line) == 0 || l.format.isJSON() && !l.continues && len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
+		if l.line == 1 && l.refusesNUL() && bytes.IndexByte(line, 0) >= 0 {
+			return nil, fmt.Errorf("line %d: %w", l.line+empty, errNUL)
+		}
 		if empty == 0 {
 			return line, nil
 		}
@@ -135,12 +138,19 @@ func (l *valueLines) scan() ([]byte, error) {
 	return nil, l.scanError(l.line + empty)
 }
 
+var errNUL = errors.New("NUL byte, so the file is probably UTF-16 without a byte-order mark, or UTF-32: " +
+	"save the file as UTF-8; if it is UTF-8 already, --lenient keeps the byte")
+
+// refusesNUL reports whether a NUL in the first line that is not empty is an error. ASCII in a wider encoding is valid
+// UTF-8, and would be imported garbled. If an earlier run has passed the line, the journal's sums check it instead.
+func (l *valueLines) refusesNUL() bool { return l.leniency == nil && l.recorded == 0 }
+
 // scanError returns the reason why the scanner has stopped within a line.
 func (l *valueLines) scanError(line uint64) error {
 	switch err := l.in.Err(); {
 	case err == nil:
 		return io.EOF
-	case errors.As(err, new(*input.EncodingError)), errors.Is(err, errTooShort):
+	case errors.Is(err, errTooShort):
 		return err
 	default:
 		return fmt.Errorf("read line %d: %w", line, err)

@@ -11,11 +11,13 @@ import (
 
 // importTheRest is the remedy for a journal that cannot continue, although the list may have a part of the input.
 const importTheRest = "find the first line N that the list lacks, or has only in part (paxos list CLUSTER --last 20), and run " +
-	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags and an explicit --format (docs/servers/audit-log.md)"
+	"tail -n +N FILE | paxos import CLUSTER - --journal NEW, with your other flags and an explicit --format (docs/servers/audit-log.md). " +
+	"For UTF-16, begin that command with iconv -c -f UTF-16 -t UTF-8 FILE | tail -n +N"
 
-// sameInput is the remedy for an input that does not match the journal.
+// sameInput is the remedy for an input that does not match the journal. Even the original may not:
+// releases up to 0.7 kept half a surrogate pair of UTF-16 as three invalid bytes, where it is U+FFFD today.
 const sameInput = "use the original file from its first line, including any rotated part, with the same --format, or another --journal for other values. " +
-	"If the original is gone, " + importTheRest
+	"If the original is gone or is refused, too, " + importTheRest
 
 var errTooShort = errors.New("the file is too short; " + sameInput)
 

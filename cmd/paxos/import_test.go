@@ -40,14 +40,14 @@ func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
 	}
 	before := s.paxos("list", cluster)
 	for text, want := range map[string]string{
-		"1\nnone\n":             "line 2",
-		"[\n7\n]\n":             "--format text",
-		"1\n{\"value\":2}\n":    "--format values keeps the objects, and --format json unwraps an export",
-		"3.5\n3.\n":             "line 2",
-		"gr\xFCn\n":             `line 1: not UTF-8 but a legacy encoding, like Windows-1252, where byte 0xFC is 'ü'`,
-		"ok\n\xFF\xFE":          "line 2: not UTF-8",
-		"  \n1\n":               "--format",
-		"\xFF\xFE\x00\xD8a\x00": "line 1: broken UTF-16",
+		"1\nnone\n":          "line 2",
+		"[\n7\n]\n":          "--format text",
+		"1\n{\"value\":2}\n": "--format values keeps the objects, and --format json unwraps an export",
+		"3.5\n3.\n":          "line 2",
+		"gr\xFCn\n":          `line 1: not UTF-8 (byte 0xFC), but perhaps a legacy encoding like Windows-1252`,
+		"ok\n\xFF\xFE":       "line 2: not UTF-8",
+		"  \n1\n":            "--format",
+		"a\x00\n\x00":        "line 1: NUL byte, so the file is probably UTF-16 without a byte-order mark, or UTF-32: save the file as UTF-8",
 	} {
 		writeFile(t, "bad", text)
 		failsWith(t, cli.ExitFailed, []string{"import", cluster, "bad"}, want)

@@ -14,9 +14,10 @@ import (
 	"hash"
 	"io"
 	"os"
-	"slices"
 	"unicode"
-	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	utf "golang.org/x/text/encoding/unicode"
 
 	"paxos/internal/sys/input"
 	"paxos/protocol"
@@ -60,16 +61,27 @@ func ReadSecret(path string) (Secret, error) {
 	return secret, nil
 }
 
+// markedEncodings are the encodings of a key file that begins with a byte order mark.
+var markedEncodings = []encoding.Encoding{
+	utf.UTF8BOM,
+	utf.UTF16(utf.LittleEndian, utf.ExpectBOM),
+	utf.UTF16(utf.BigEndian, utf.ExpectBOM),
+}
+
 // stripByteOrderMark removes the byte order mark or UTF-16 encoding that some editors and PowerShell add to
 // text. It returns other keys unchanged, whatever their first bytes are.
 func stripByteOrderMark(key []byte) []byte {
-	marked := slices.ContainsFunc([]string{"\xEF\xBB\xBF", "\xFF\xFE", "\xFE\xFF"}, func(mark string) bool { return bytes.HasPrefix(key, []byte(mark)) })
-	text, err := input.Decode(key)
-	if !marked || err != nil || !utf8.Valid(text) || bytes.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }) {
-		return key
+	for _, e := range markedEncodings {
+		// A decoder replaces invalid bytes without an error, so only the way back shows that the key is text.
+		text, _ := e.NewDecoder().Bytes(key)
+		if again, _ := e.NewEncoder().Bytes(text); bytes.Equal(again, key) && !bytes.ContainsFunc(text, isUnprintable) {
+			return input.Decode(key) // which also converts lone CRs
+		}
 	}
-	return text
+	return key
 }
+
+func isUnprintable(r rune) bool { return !unicode.IsPrint(r) && !unicode.IsSpace(r) }
 
 func (s Secret) check() error {
 	if len(s) < MinSecret {

@@ -1,6 +1,7 @@
 package sealed
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
@@ -41,6 +42,27 @@ func TestAKeyIsTheSameHoweverItsTextIsSaved(t *testing.T) {
 	for _, bytes := range []string{"\xFF\xFE3456789abcdef\x01\x02", "\x00\x00\xFE\xFF456789abcdef", "01234567\r9abcdefg", "gr\xFCn456789abcdef", "0\x0023456789abcdef"} {
 		if secret, err := ReadSecret(keyFile(t, bytes)); err != nil || string(secret) != bytes {
 			t.Errorf("%q: the key is %q, %v", bytes, secret, err)
+		}
+	}
+}
+
+// Data that was sealed with a key opens only as long as its file gives the same key.
+func TestAKeyWithAMarkIsTextOnlyIfAllOfItIsValid(t *testing.T) {
+	const digits, wide = "0123456789abcdef", "0\x001\x002\x003\x004\x005\x006\x007\x008\x009\x00a\x00b\x00c\x00d\x00e\x00f\x00"
+	const unchanged = ""
+	for file, want := range map[string]string{
+		"\uFEFF" + digits + "\uFFFD":           digits + "\uFFFD",
+		"\xFF\xFE" + wide + "\xFD\xFF":         digits + "\uFFFD",
+		"\xFF\xFE" + wide + "\x3D\xD8\x00\xDE": digits + "😀",
+		"\uFEFF" + digits + "\rx":              digits + "\nx",
+		"\uFEFF" + digits + "\xFC":             unchanged,
+		"\xFF\xFE" + wide + "x":                unchanged, // half a character
+		"\xFF\xFE" + wide + "\x3D\xD8":         unchanged, // half a surrogate pair
+		"\xFE\xFF\xDC\x00" + digits:            unchanged,
+		"\xFF\xFE\x00\x00" + wide:              unchanged, // the mark of UTF-32
+	} {
+		if secret, err := ReadSecret(keyFile(t, file)); err != nil || string(secret) != cmp.Or(want, file) {
+			t.Errorf("%q: the key is %q, %v", file, secret, err)
 		}
 	}
 }

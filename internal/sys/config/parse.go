@@ -1,7 +1,6 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -88,11 +87,7 @@ func readBounded(name string, r io.Reader) (string, error) {
 	if len(raw) > maxBytes {
 		return "", fmt.Errorf("%s: larger than %d bytes: not a configuration file", name, maxBytes)
 	}
-	text, err := input.Decode(raw)
-	if bad := (*input.EncodingError)(nil); errors.As(err, &bad) {
-		return "", fmt.Errorf("%s:%d: %s", name, bad.Line, bad.Text)
-	}
-	return string(text), err
+	return string(input.Decode(raw)), nil
 }
 
 // stripComment returns a line without its comment, which may be in any encoding. The rest must be UTF-8.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -63,13 +64,34 @@ func TestTheEarlyFormOfAClusterFileIsRead(t *testing.T) {
 
 func TestALegacyCodePageIsNamedWithFileAndLine(t *testing.T) {
 	_, err := Parse("test.conf", strings.NewReader(fourGroups+"cluster gr\xFCn\n"))
-	if err == nil || !strings.Contains(err.Error(), "test.conf:5: not UTF-8 but a legacy encoding, like Windows-1252") {
+	if err == nil || !strings.Contains(err.Error(), "test.conf:5: not UTF-8 (byte 0xFC), but perhaps a legacy encoding like Windows-1252") {
 		t.Errorf("a config file: %v", err)
 	}
-	if _, err := parseServers("n1\ngr\xFCn"); err == nil || !strings.Contains(err.Error(), "cluster:2: not UTF-8 but a legacy encoding, like Windows-1252") {
+	if _, err := parseServers("n1\ngr\xFCn"); err == nil || !strings.Contains(err.Error(), "cluster:2: not UTF-8 (byte 0xFC), but perhaps a legacy encoding like Windows-1252") {
 		t.Errorf("a cluster file: %v", err)
 	}
-	if _, err := parseServers("n\x001\x00\n\x00"); err == nil || !strings.Contains(err.Error(), "cluster:1: the file is UTF-16 without a byte-order mark") {
-		t.Errorf("UTF-16 without a mark: %v", err)
+}
+
+func TestFilesInOtherWideEncodingsAreRefusedAtTheirFirstLine(t *testing.T) {
+	for name, c := range map[string]struct{ mark, before, after string }{
+		"UTF-16LE without a mark": {after: "\x00"},
+		"UTF-16BE without a mark": {before: "\x00"},
+		"UTF-32LE":                {mark: "\xFF\xFE\x00\x00", after: "\x00\x00\x00"},
+		"UTF-32BE":                {mark: "\x00\x00\xFE\xFF", before: "\x00\x00\x00"},
+	} {
+		save := func(text string) string {
+			return c.mark + c.before + strings.Join(strings.Split(text, ""), c.after+c.before) + c.after
+		}
+		refusal := regexp.MustCompile(`^(test.conf|cluster):1: .*(expected|save the file as UTF-8)`)
+		for _, text := range []string{strings.TrimSpace(fourGroups), `{"n": "3"}`} {
+			if _, err := Parse("test.conf", strings.NewReader(save(text))); err == nil || !refusal.MatchString(err.Error()) {
+				t.Errorf("%q in %s: %v", text, name, err)
+			}
+		}
+		for _, text := range []string{"n1\nn2\n", "n1:5001", `{"nodes": ["n1"]}`} {
+			if _, err := parseServers(save(text)); err == nil || !refusal.MatchString(err.Error()) {
+				t.Errorf("%q in %s: %v", text, name, err)
+			}
+		}
 	}
 }

@@ -73,11 +73,8 @@ func ReadText(name string, limit int) ([]byte, error) {
 		standard.text = text
 		standard.Unlock()
 	}
-	if err == nil {
-		text, err = Decode(text)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", Name(name), err)
 	}
-	return text, nil
+	return Decode(text), nil
 }

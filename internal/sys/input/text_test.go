@@ -35,6 +35,8 @@ func TestTextIsReadAsPeopleSaveIt(t *testing.T) {
 		"UTF-16 with CR":            {encoded(strings.ReplaceAll(text, "\n", "\r"), binary.BigEndian), text},
 		"a CR within a line":        {"a\rb\nc\r", "a\rb\nc\r"},
 		"a legacy code page":        {"gr\xFCn", "gr\xFCn"},
+		"a mark and invalid bytes":  {"\uFEFFgr\xFCn", "gr\xFCn"},
+		"NULs without a mark":       {"a\x00\n\x00", "a\x00\n\x00"},
 		"long lines":                {strings.Repeat("x", 3*lookAhead) + "\r\n", strings.Repeat("x", 3*lookAhead) + "\r\n"},
 		"an LF far behind a CR":     {"\r" + strings.Repeat("x", lookAhead/2) + "\n", "\r" + strings.Repeat("x", lookAhead/2) + "\n"},
 		"many lines that end in CR": {strings.Repeat("1234567\r", lookAhead/4), strings.Repeat("1234567\n", lookAhead/4)},
@@ -47,23 +49,38 @@ func TestTextIsReadAsPeopleSaveIt(t *testing.T) {
 	}
 }
 
-func TestTextThatCannotBeReadIsRefusedWithItsEncodingAndLine(t *testing.T) {
+func TestBrokenUTF16BecomesReplacementCharacters(t *testing.T) {
 	for saved, want := range map[string]string{
-		"\xFF\xFE\x00\x00a\x00\x00\x00":                    "line 1: the file is UTF-32",
-		"\x00\x00\xFE\xFF\x00\x00\x00a":                    "line 1: the file is UTF-32",
-		"a\x00b\x00":                                       "line 1: the file is UTF-16 without a byte-order mark",
-		"\x00a\x00b":                                       "line 1: the file is UTF-16 without a byte-order mark",
-		encoded("a\nb\n", binary.LittleEndian) + "x":       "line 3: broken UTF-16",
-		encoded("a\n", binary.BigEndian) + "\xD8\x00\x00a": "line 2: broken UTF-16",
-		encoded("a\n", binary.BigEndian) + "\xDC\x00":      "line 2: broken UTF-16",
-		encoded("a\n", binary.BigEndian) + "\xD8\x00":      "line 2: broken UTF-16",
+		encoded("a\nb\n", binary.LittleEndian) + "x":       "a\nb\n\uFFFD",
+		encoded("a\n", binary.BigEndian) + "\xD8\x00\x00a": "a\n\uFFFDa",
+		encoded("a\n", binary.BigEndian) + "\xDC\x00":      "a\n\uFFFD",
+		encoded("a\n", binary.BigEndian) + "\xD8\x00":      "a\n\uFFFD",
 	} {
-		_, err := Decode([]byte(saved))
-		if !errors.As(err, new(*EncodingError)) || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "save the file as UTF-8") {
-			t.Errorf("%q: error %v, want %q and what to do", saved, err, want)
+		if got := Decode([]byte(saved)); string(got) != want {
+			t.Errorf("%q: %q, want %q", saved, got, want)
 		}
 	}
 }
+
+func TestAShortFirstLineArrivesWithoutAFurtherRead(t *testing.T) {
+	for saved, want := range map[string]string{
+		"7\n": "7\n", "\n": "\n", "\xE4\n": "\xE4\n", "\uFEFF7\n": "7\n", encoded("7\n", binary.LittleEndian): "7\n",
+	} {
+		silence := readerFunc(func([]byte) (int, error) {
+			t.Errorf("%q: an open pipe would wait for more", saved)
+			return 0, io.EOF
+		})
+		got := make([]byte, 16)
+		n, err := Text(io.MultiReader(strings.NewReader(saved), silence)).Read(got)
+		if err != nil || string(got[:n]) != want {
+			t.Errorf("%q: %q, %v; want %q", saved, got[:n], err, want)
+		}
+	}
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 func TestReadErrorsArePassedOn(t *testing.T) {
 	broken := errors.New("broken disk")
@@ -74,9 +91,9 @@ func TestReadErrorsArePassedOn(t *testing.T) {
 	}
 }
 
-func TestALegacyEncodingIsNamed(t *testing.T) {
+func TestTheFirstByteThatIsNotUTF8IsNamed(t *testing.T) {
 	for text, want := range map[string]string{
-		"gr\xFCn": "Windows-1252, where byte 0xFC is 'ü'", "5 \x80": "'€'", "\x9F": "'Ÿ'", "x\x81": "a legacy encoding (byte 0x81)",
+		"gr\xFCn \x80": "0xFC", "\uFFFD ü \x80": "0x80", "x\xC3": "0xC3",
 	} {
 		if err := CheckUTF8([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q", text, err, want)
@@ -92,7 +109,7 @@ func FuzzText(f *testing.F) {
 	f.Add("a\r\nb", false)
 	f.Add("ü😀\n", true)
 	f.Fuzz(func(t *testing.T, text string, big bool) {
-		text = strings.ReplaceAll(strings.ToValidUTF8(text, "?"), "\x00", "") // a NUL looks like UTF-32
+		text = strings.ToValidUTF8(text, "?")
 		var order binary.AppendByteOrder = binary.LittleEndian
 		if big {
 			order = binary.BigEndian
@@ -101,14 +118,14 @@ func FuzzText(f *testing.F) {
 		if !strings.Contains(text, "\n") {
 			want = strings.ReplaceAll(text, "\r", "\n")
 		}
-		if got, err := Decode([]byte(encoded(text, order))); err != nil || string(got) != want {
-			t.Errorf("UTF-16: %q, %v; want %q", got, err, want)
+		if got := Decode([]byte(encoded(text, order))); string(got) != want {
+			t.Errorf("UTF-16: %q, want %q", got, want)
 		}
-		if got, err := Decode([]byte("\uFEFF" + text)); err != nil || string(got) != want {
-			t.Errorf("UTF-8: %q, %v; want %q", got, err, want)
+		if got := Decode([]byte("\uFEFF" + text)); string(got) != want {
+			t.Errorf("UTF-8: %q, want %q", got, want)
 		}
-		if _, err := Decode([]byte(text)); err != nil {
-			t.Errorf("without a mark: %v", err)
+		if got := Decode([]byte(text)); string(got) != strings.TrimPrefix(want, "\uFEFF") {
+			t.Errorf("without a mark: %q, want %q", got, want)
 		}
 	})
 }

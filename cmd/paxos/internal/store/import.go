@@ -58,8 +58,9 @@ own, and before a spreadsheet's #N/A or #REF! among JSON, which is not a comment
 with a format. A journal that is past such a line continues with the flags that it began with.
 
 The file may be UTF-8, or UTF-16 with a byte-order mark, with any line ends; empty lines
-at the end are ignored. The values keep their order, but values of other clients may appear
-between them.
+at the end are ignored. A broken character in UTF-16 becomes U+FFFD. A NUL in the first line
+suggests another encoding, and stops an import without --lenient. The values keep their order,
+but values of other clients may appear between them.
 
 Without --format, FILE may come before CLUSTER if it is "-" or begins with a number or a string.
 
