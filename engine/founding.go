@@ -8,11 +8,12 @@ import (
 	"net/http"
 
 	"paxos/internal/core/meeting"
+	"paxos/internal/peers/discovery"
 	"paxos/protocol"
 )
 
 // Founding returns the random id that tells this cluster from all others, also from those with the same name and
-// addresses. It is 0 until the first leader has had it decided, which waits for members that run an earlier release.
+// addresses. It is 0 until the first leader has had it decided.
 func (e *Engine) Founding() protocol.FoundingID {
 	if !e.hasJoined() {
 		return 0
@@ -25,7 +26,19 @@ func (e *Engine) authorizePeer(r *http.Request) error {
 	if err := e.options.authorize(r); err != nil {
 		return err
 	}
+	if lacksCard(r) {
+		return errors.New("a node of release 0.3 or earlier cannot take part in this cluster: " + upgradeRemedy)
+	}
 	return e.members.Admit(r)
+}
+
+// upgradeRemedy appears in the logs of both sides, because every release logs the text of a refusal.
+const upgradeRemedy = "stop all members that run such a release, and upgrade them (docs/reference/upgrade.md)"
+
+// lacksCard reports whether a member connects without a card, which is the only sign of a release that is too old.
+// The transport refuses, and explains, a request that names no member, and one between a node and a Host.
+func lacksCard(r *http.Request) bool {
+	return r.Header.Get(discovery.SenderHeader) != "" && r.Header.Get(discovery.CardHeader) == "" && r.Header.Get(groupsHeader) == ""
 }
 
 const (
@@ -66,8 +79,11 @@ func (h *Host) authorizePeer(r *http.Request) error {
 	if err := h.options.authorize(r); err != nil {
 		return err
 	}
+	if lacksCard(r) {
+		return errors.New("a host of release 0.4 or earlier cannot take part in these groups: " + upgradeRemedy)
+	}
 	var cards []meeting.Card
-	_ = json.Unmarshal([]byte(r.Header.Get(groupsHeader)), &cards) // earlier releases send none
+	_ = json.Unmarshal([]byte(r.Header.Get(groupsHeader)), &cards) // a node without a Host sends none
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var err error

@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// cardHeader has the sender's meeting.Card, in JSON.
-	cardHeader = "Paxos-Origin"
-	// senderHeader and receiverHeader have the sender's member, and the one that it expects at the address, as in package stream.
-	senderHeader   = "Paxos-Sender"
+	// CardHeader has the sender's meeting.Card, in JSON.
+	CardHeader = "Paxos-Origin"
+	// SenderHeader and receiverHeader have the sender's member, and the one that it expects at the address, as in package stream.
+	SenderHeader   = "Paxos-Sender"
 	receiverHeader = "Paxos-Receiver"
 )
 
@@ -55,13 +55,13 @@ func (p *Identity) Dial(dial DialAt) DialAt {
 // Introduce adds this node's address, and the card that it has last taken, to the header of a request.
 func (p *Identity) Introduce(h http.Header) {
 	text, _ := json.Marshal(p.card.Load()) // numbers cannot fail
-	h.Set(cardHeader, string(text))
+	h.Set(CardHeader, string(text))
 	h.Set(addressHeader, p.Self)
 }
 
 // cardOf returns the card of a request. Earlier releases send a part of it in other headers, or nothing.
 func cardOf(r *http.Request) (card meeting.Card) {
-	if json.Unmarshal([]byte(r.Header.Get(cardHeader)), &card) != nil {
+	if json.Unmarshal([]byte(r.Header.Get(CardHeader)), &card) != nil {
 		card = meeting.Card{}
 	}
 	number := func(header string, base, bits int) uint64 {
@@ -69,7 +69,7 @@ func cardOf(r *http.Request) (card meeting.Card) {
 		return n
 	}
 	card.Cluster = protocol.ClusterID(number(ClusterHeader, 16, 64))
-	card.Member = cmp.Or(card.Member, protocol.NodeID(number(senderHeader, 10, 32)))
+	card.Member = cmp.Or(card.Member, protocol.NodeID(number(SenderHeader, 10, 32)))
 	card.Contact.Expects = protocol.NodeID(number(receiverHeader, 10, 32))
 	return card
 }
