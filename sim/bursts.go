@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 
@@ -107,18 +106,4 @@ func (h *host) noteBurst(s protocol.Send) {
 		h.w.count("votes in bursts", 1)
 		h.w.burstUntil = h.w.now + burstEdge/2
 	}
-}
-
-// hideBurst returns a datagram as an earlier release understands it: VoteToLeader is an ordinary Fetch for
-// another process. The size stays the same, because the servers count the bytes of their links.
-func (w *world) hideBurst(data []byte) []byte {
-	from, m, err := protocol.DecodeMessage(w.plan.cluster, data)
-	if err != nil {
-		return data
-	}
-	if _, asks := control.Decode(from.ID, m).(control.VoteToLeader); !asks {
-		return data
-	}
-	w.count("bursts ignored by earlier versions", 1)
-	return protocol.AppendMessage(nil, w.plan.cluster, from, &protocol.Fetch{Target: from.Peer, Kind: protocol.BlobChunk, Length: 1})
 }

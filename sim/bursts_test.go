@@ -14,7 +14,7 @@ func TestBurstsMeetFaultsAndOtherFeatures(t *testing.T) {
 	for _, kind := range faults {
 		missing = append(missing, "bursts hit by "+kind)
 	}
-	missing = append(missing, "bursts ignored by earlier versions", ShapeImages, "witness checkpoints", ShapeHosts)
+	missing = append(missing, ShapeImages, "witness checkpoints", ShapeHosts)
 	missing = missing[:size.Pick(1, len(missing))]
 	for seed := uint64(0); seed < 1000 && len(missing) > 0; seed++ {
 		o := Options{Seed: seed, Faults: faults}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"time"
 
 	"paxos/acceptor"
 	"paxos/internal/lab/history"
@@ -61,7 +60,6 @@ const (
 	checkImages     = "images"          // images are complete, correct, and replaced only by newer ones
 	checkDamage     = "damage"          // damage is reported if and only if there is some
 	checkRetention  = "retention"       // only values are trimmed that a user or the policy gives up
-	checkVersions   = "versions"        // a hold keeps the way back, and no process applies what it does not know
 	checkMachine    = "machine"         // a caller's machine is deterministic, and its snapshots are complete
 	checkBlocked    = "blocked"         // its commands do not wait for its views
 )
@@ -101,8 +99,6 @@ type storeState struct {
 
 	announced []protocol.StoreBinding // in the last heartbeat that it sent
 
-	followsEarlier    bool          // its latest heartbeat came from a version before 3
-	followedEarlierAt time.Duration // when that was last true
 }
 
 // loggedState is what has reached the log. It survives even the loss of the database's

@@ -102,7 +102,6 @@ func (j *checker) applied(h *host, i protocol.Instance, value []byte) {
 		j.fail(checkOrder, "%s applies instance %s after instance %s", s, i, s.applied)
 	}
 	s.applied = i
-	j.checkAppliedVersion(h, i, value)
 	x := j.log.at(i)
 	switch {
 	case x.chosen == nil:

@@ -35,8 +35,7 @@ func (h *host) checkRoles(m protocol.Message) {
 		if m.Target == h.peer.ID {
 			h.nominate()
 		}
-		// Among earlier versions, a delayed message is taken for a sign of life.
-		if m.Target == 0 || m.Ballot.Proposer != h.peer.ID || h.peer.Role != protocol.RoleServer || h.w.plan.versions {
+		if m.Target == 0 || m.Ballot.Proposer != h.peer.ID || h.peer.Role != protocol.RoleServer {
 			return
 		}
 		if to := h.w.hostOf(m.Target); to.nomination.afterLife == to.life {

@@ -257,7 +257,6 @@ func (j *checker) proposes(s *storeState, m *protocol.Accept) {
 		j.fail(checkQuorum, "rule 5: %s proposes instance %s in ballot %s with the promises of %s, of the voters %s",
 			s, m.Instance, u.ballot, u.promised, c.voters)
 	}
-	j.checkProposedVersion(s, m)
 	p := &proposal{in: u, hash: hash, size: len(m.Value)}
 	if item, _, err := m.Value.Next(); len(m.Value) > 0 && err == nil {
 		p.first = protocol.Ack{Session: item.Run.Session, Through: item.Run.First}

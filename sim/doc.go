@@ -26,7 +26,7 @@
 //     ordered, and can stall, break and be re-established. bandwidth.go: narrow links.
 //   - hosts.go: list servers that sleep while they are idle, and have a journal. neighbours.go:
 //     further groups that share it. values.go: large values. trims.go: a bounded list. unhealthy.go: servers that hang or
-//     have a wrong state. versions.go: upgrades and downgrades.
+//     have a wrong state.
 //   - nemesis.go and break*.go: the faults. damage.go: what must follow when a store is damaged.
 //     crashpoints.go: power failures in each durable step of a store. operator.go: membership changes, and help for servers that missed one.
 //   - steady.go: runs that check the latency under a constant load, after a fault that

@@ -14,7 +14,6 @@ type features struct {
 	values   bool // some values are large (values.go)
 	batches  bool // some appends are atomic (batches.go)
 	trims    bool // the list is trimmed on request and by policies (trims.go)
-	versions bool // some voters run an earlier version (versions.go)
 	shortLog bool // values move to the database, and power failures aim at durable steps (crashpoints.go)
 	bursts   bool // network and disks are fast, and a client writes one value after the other (bursts.go)
 	hiccup   bool // the load is steady, links are narrow, and one fault passes (hiccup.go)
@@ -27,7 +26,7 @@ func drawFeatures(r *rand.Rand, shape string) (f features) {
 	switch shape {
 	case "":
 		f = features{servers: !oneIn(4), machine: oneIn(2), watched: !oneIn(3), kinds: oneIn(3),
-			hosts: oneIn(4), values: oneIn(2), trims: oneIn(2), shortLog: oneIn(8), versions: oneIn(4)}
+			hosts: oneIn(4), values: oneIn(2), trims: oneIn(2), shortLog: oneIn(8)}
 	case ShapeTrims:
 		f = presets[pick(r, ShapeRoles, ShapeRoles, ShapeServers, ShapeValues, ShapeValues, ShapeKinds)]
 		f.trims = true
@@ -56,7 +55,7 @@ var presets = map[string]features{
 func (f features) valid() features {
 	switch {
 	case !f.servers:
-		return features{trims: f.trims, shortLog: f.shortLog, versions: f.versions}
+		return features{trims: f.trims, shortLog: f.shortLog}
 	case f.machine: // its list holds commands, and only images trim it
 		f.values = false
 		f.batches = false
@@ -85,7 +84,7 @@ func (f features) names() (names []string) {
 		on   bool
 	}{
 		{ShapeWatched, f.watched}, {ShapeKinds, f.kinds}, {ShapeHosts, f.hosts}, {ShapeValues, f.values},
-		{ShapeStorage, f.shortLog}, {ShapeTrims, f.trims}, {"batches", f.batches}, {"notes", f.notes}, {"versions", f.versions},
+		{ShapeStorage, f.shortLog}, {ShapeTrims, f.trims}, {"batches", f.batches}, {"notes", f.notes},
 		{"bursts", f.bursts}, {ShapeHiccup, f.hiccup}, {ShapeLimp, f.limp},
 	} {
 		if x.on {

@@ -6,7 +6,6 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"paxos/internal/core/version"
 	"paxos/internal/peers/sleep"
 	"paxos/node"
 	"paxos/protocol"
@@ -28,7 +27,6 @@ type host struct {
 	neighbours [neighbours]*neighbour // the same; nil: it does not run
 	rng        *rand.Rand             // of its disk and processor
 	founder    bool                   // it was created at the start of the run
-	earlier    bool                   // it runs the version from before the upgrade
 	witness    bool                   // it runs a member of protocol.KindWitness
 
 	// process is nil while nothing runs. life counts the processes that have run here, from 1.
@@ -41,7 +39,6 @@ type host struct {
 	lost    bool  // its store is permanently lost or refused; nothing runs here any more
 	gone    bool  // removed from the cluster and shut down
 
-	votedVersion version.Number    // the highest that a vote needs which it has passed to its disk
 	decidedAtEnd protocol.Instance // world.decided when the last process ended
 
 	formatted bool // the store was opened once, so it must exist from then on

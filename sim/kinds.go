@@ -21,7 +21,7 @@ func (w *world) changeKinds() {
 	}
 	w.later(kindsEvery, w.changeKinds)
 	o, m, r := &w.operator, w.members(), w.random("kinds", uint64(w.events))
-	if o.busy() || w.impostors != nil || w.hidesFounding() || m.Changing() || len(m.Voters) == 0 {
+	if o.busy() || w.impostors != nil || m.Changing() || len(m.Voters) == 0 {
 		return
 	}
 	x := &memberChange{add: true, id: m.Next, address: fmt.Sprintf("kinds-%d", w.events)}

@@ -8,7 +8,6 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/base/crc"
-	"paxos/internal/core/version"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/lab/transcript"
 	"paxos/internal/peers/sleep"
@@ -98,8 +97,8 @@ func (h *host) options() node.Options {
 		Images: h.hasMachine(), TransactionBytes: w.plan.images.transaction,
 		Budgets:         node.Budgets{Fetch: w.plan.images.window, Cache: w.plan.images.cache, Frontend: w.plan.frontend},
 		CheckpointBytes: w.plan.checkpointBytes, SegmentBytes: w.plan.segmentBytes, LogBytes: w.plan.logBytes, Timing: w.plan.timing,
-		ScrubInterval: scrubInterval, HoldVersion: h.holdVersion(),
-		ReserveBytes: reserveBytes, FreeBytes: h.freeBytes,
+		ScrubInterval: scrubInterval,
+		ReserveBytes:  reserveBytes, FreeBytes: h.freeBytes,
 	}
 	if !w.network.streams {
 		h.seed(w.members()) // the program is started with the members' addresses
@@ -139,9 +138,8 @@ func (h *host) options() node.Options {
 // env returns the process's environment, with the checker's hooks.
 func (h *host) env() node.Env {
 	return node.Env{
-		Now:     h.time,
-		Version: int(h.version()),
-		Random:  h.w.random("life", uint64(h.peer.Role), uint64(h.peer.ID), uint64(h.life)).Uint64,
+		Now:    h.time,
+		Random: h.w.random("life", uint64(h.peer.Role), uint64(h.peer.ID), uint64(h.life)).Uint64,
 		Watch: node.Watch{
 			Restored:     h.restored,
 			Sent:         h.sent,
@@ -190,12 +188,8 @@ func (h *host) sent(s protocol.Send) {
 
 func (h *host) queued(records []protocol.Record) {
 	for _, rec := range records {
-		v, ok := rec.(*protocol.Voted)
-		if ok {
+		if v, ok := rec.(*protocol.Voted); ok {
 			h.w.checker.cast(h, v.Vote)
-		}
-		if ok && h.w.plan.versions {
-			h.votedVersion = max(h.votedVersion, version.OfValue(v.Vote.Value))
 		}
 	}
 	h.w.stage.recorded(h, EventQueued, records)
@@ -276,9 +270,6 @@ func (h *host) exited(doing string, err error) {
 		if h.rng.IntN(2) == 0 { // otherwise a service manager restarts it as it is
 			h.output.forgivenIn = h.life + 1
 		}
-		h.startSoon()
-	case h.tooOld() && errors.Is(err, storage.ErrForeign):
-		h.earlier = false
 		h.startSoon()
 	case errors.Is(err, storage.ErrDiverged):
 		h.forgive()
@@ -404,8 +395,6 @@ func (h *host) requireCause(doing string, err error) {
 	switch {
 	case t.wantError != nil && errors.Is(err, t.wantError):
 		h.w.count("refused stores", 1)
-	case h.tooOld() && errors.Is(err, storage.ErrForeign):
-		h.w.count("downgrades refused", 1)
 	case t.fails && (errors.Is(err, errBroken) || errors.Is(err, errSync)):
 		h.w.count("failed disks", 1)
 	case errors.Is(err, errUnreadable) && errors.Is(err, storage.ErrCorrupt) && !diskread.IsBadBlock(err):

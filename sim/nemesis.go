@@ -159,7 +159,6 @@ var scheduled = map[string]breaker{
 
 	fault.Bandwidth:       {breakBandwidth, 200 * time.Millisecond, 10 * time.Second, running},
 	fault.LostTransaction: {breakTransaction, 0, 0, damageable},
-	fault.Upgrade:         {breakVersion, time.Millisecond, 2 * time.Second, upgradable},
 	fault.ShortLeaders:    {breakLeaders, time.Second, 10 * time.Second, nil},
 	fault.SlowImage:       {breakImage, 0, 0, stallable},
 	fault.Unreadable:      {breakRead, 100 * time.Millisecond, 5 * time.Second, damageable},

@@ -50,7 +50,6 @@ type packet struct {
 	read  bool  // the receiving process has taken it
 	id    int   // in a Stage's events
 
-	beforeV3 bool // the sender ran a version before 3; only on connections
 }
 
 // link is the path from one endpoint to another.
@@ -208,9 +207,6 @@ func (n *network) arrive(p *packet) bool {
 	if n.w.plan.hosts && to.host.signalled(p) {
 		return true
 	}
-	if n.w.plan.bursts && to.host.earlier {
-		p.data = n.w.hideBurst(p.data)
-	}
 	to.queued += bufferCost(len(p.data))
 	to.queue = append(to.queue, p)
 	n.w.stage.packet(EventArrived, p, 0)
@@ -265,9 +261,6 @@ func (e *endpoint) take(into []transport.Datagram) []transport.Datagram {
 			p.link.pending -= len(p.data) + frameCost
 		}
 		p.read = true
-		if w := e.network.w; w.plan.versions && w.plan.servers {
-			w.checker.noteHeartbeat(p)
-		}
 		e.queue[i] = nil
 	}
 	e.queue, e.queued = e.queue[:0], 0

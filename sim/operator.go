@@ -73,7 +73,7 @@ const mostMembers = 8
 func breakMembers(w *world, f *Fault, r *rand.Rand, _ *host) func() {
 	o := &w.operator
 	m := w.members()
-	if o.busy() || w.impostors != nil || w.hidesFounding() || m.Changing() || len(m.Learners) > 0 || len(m.Voters) == 0 {
+	if o.busy() || w.impostors != nil || m.Changing() || len(m.Learners) > 0 || len(m.Voters) == 0 {
 		return nil
 	}
 	if remove := o.dispensable(m, r); remove != 0 && r.IntN(2) == 0 {

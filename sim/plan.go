@@ -95,11 +95,6 @@ func (p *plan) suitFeatures(r *rand.Rand, o *Options) {
 	if p.shortLog {
 		p.stressStorage(r, o)
 	}
-	if p.versions && o.allows(fault.Upgrade) {
-		p.gap[fault.Upgrade] = between(r, 200*time.Millisecond, 3*time.Second)
-	} else {
-		delete(p.gap, fault.Upgrade)
-	}
 	switch manyCommands := p.images.batch > 0; { // the clients of hosts leave time for sleeping
 	case p.hosts && manyCommands:
 		p.rest = between(r, 2*time.Second, 10*time.Second)

@@ -144,7 +144,6 @@ func (w *world) settles() bool {
 		for range 64 {
 			w.step()
 		}
-		w.upgradeTooOld()
 		if w.waitsFor() == "" && w.pendingChange() == "" {
 			return true
 		}
@@ -209,7 +208,7 @@ func (w *world) waitsFor() string {
 // missing describes what a host has yet to learn, "" if it is caught up.
 func (j *checker) missing(h *host) string {
 	top, s := j.log.top, j.stateOf(h)
-	compares := j.w.plan.watched && !h.witness && !h.earlier
+	compares := j.w.plan.watched && !h.witness
 	switch {
 	case h.lost || h.gone || !j.participates(h):
 		return ""

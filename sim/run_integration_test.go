@@ -50,7 +50,6 @@ var effects = map[string][]string{
 	fault.Unreadable:      {"processes stopped by unreadable blocks"},
 	fault.ReadErrors:      {"fault read-errors", "logs salvaged", "majorities that could not read their logs"},
 	fault.MultiDamage:     {"fault multi-damage", "logs salvaged", "refused stores"},
-	fault.Upgrade:         {"downgrades", "downgrades refused", "holds ended"},
 }
 
 func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
@@ -64,8 +63,6 @@ func TestEachKindOfFaultHappensAndHasItsEffect(t *testing.T) {
 			case fault.SlowImage:
 				shapes = []string{ShapeImages}
 				steps = DefaultSteps
-			case fault.Upgrade:
-				shapes = []string{""}
 			case fault.Hang, fault.Diverge:
 				shapes = []string{ShapeUnhealthy}
 				steps = DefaultSteps // a hand-over takes seconds

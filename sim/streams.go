@@ -37,7 +37,7 @@ func (n *network) sendToServers(from *endpoint, group protocol.Group, only proto
 		if to == from || !from.peers[to.peer.ID] || only != (protocol.Peer{}) && only != to.peer {
 			continue
 		}
-		n.sendOn(n.link(from, to), &packet{from: from, to: to, data: data, group: group, beforeV3: from.host.beforeV3()})
+		n.sendOn(n.link(from, to), &packet{from: from, to: to, data: data, group: group})
 	}
 }
 

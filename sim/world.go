@@ -38,7 +38,6 @@ type world struct {
 	network   *network
 	nemesis   *nemesis
 	operator  operator
-	upgrade   upgrade
 	oldCopy   *oldCopy    // nil: there is none
 	impostors *impostors  // nil: there are none
 	onElected func(*host) // nil: no fault waits for a leader
@@ -75,9 +74,6 @@ func (w *world) populate() {
 	w.network = &network{w: w, streams: w.plan.servers}
 	w.operator.w = w
 	w.createHosts()
-	if w.plan.versions {
-		w.beginUpgrade()
-	}
 	w.nemesis = newNemesis(w)
 	w.work = newWorkload(w)
 }

@@ -40,7 +40,6 @@ const (
 	MultiDamage     = "multi-damage"     // a store is damaged in several places at once
 	SlowImage       = "slow-image"       // a state machine stalls amid an image, and its server falls behind
 	ShortLeaders    = "short-leaders"    // each new leader is cut off soon
-	Upgrade         = "upgrade"          // a process restarts with a later or an earlier version
 
 	ReadErrors = "read-errors" // reads fail for a while, on any number of machines
 )
@@ -49,7 +48,7 @@ const (
 var All = [...]string{
 	Loss, Duplication, Reordering, Delay, WAN, Partition, OneWay, Crash, Restart, Pause, Drift, Jump, WriteError,
 	SyncError, FullDisk, RotLog, RotDB, Wipe, Swap, Members, Transfer, Reset, SlowDisk, Hang, Diverge,
-	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, Upgrade, ShortLeaders, SlowImage,
+	Damage, WipeMajority, OldCopy, Bandwidth, LostTransaction, Unreadable, MultiDamage, ShortLeaders, SlowImage,
 	ReadErrors,
 }
 

@@ -83,7 +83,6 @@ type operator struct {
 	metadata map[protocol.NodeID]string
 	late     map[string]bool // metadata and limits of a policy whose requests have failed, and may still take effect
 	guarded  bool            // all machines have this release, and the cluster has its founding id
-	held     bool            // the cluster began without a founding id, and no machine has run this release without a hold
 	backups  []backupFile
 
 	twinList   []int64

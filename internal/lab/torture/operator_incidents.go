@@ -73,7 +73,7 @@ func (o *operator) loseFile(ctx context.Context, r *rand.Rand) error {
 // deleteFolder deletes the store of a member that runs.
 func (o *operator) deleteFolder(ctx context.Context, r *rand.Rand) error {
 	m := o.drawVictim(ctx, r)
-	if o.borrow(m); m.release == releaseEarlier || o.get(ctx, m, "/v1/status", nil) != nil {
+	if o.borrow(m); m.earlier || o.get(ctx, m, "/v1/status", nil) != nil {
 		return o.destroy(m)
 	}
 	m.lost = true

@@ -9,10 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
-	"paxos/internal/core/version"
 	"paxos/internal/lab/local/process"
 	"paxos/protocol"
 	"paxos/storage"
@@ -25,25 +23,16 @@ type machine struct {
 	address string
 	spec    process.Spec // start sets its program and arguments
 
-	firstPeers []string // the first members, if it was one of them
-	listed     []string // its own cluster file; nil: each start gets the right one
-	standing   []string // flags of every start
-	release    release
+	firstPeers []string        // the first members, if it was one of them
+	listed     []string        // its own cluster file; nil: each start gets the right one
+	standing   []string        // flags of every start
+	earlier    bool            // it has Options.Earlier installed
 	witness    bool            // its store is that of a witness
 	lost       bool            // an incident has destroyed its store
 	unused     protocol.NodeID // a repair has made this member's store here, which counts as lost although it is intact
 	stopped    bool            // by the operator
 	takeBack   func()          // returns it to the supervisor; nil unless it is lent
 }
-
-// release is what a machine has installed.
-type release uint8
-
-const (
-	releaseCurrent release = iota
-	releaseEarlier
-	releaseHeld // the current one, held at the version before it
-)
 
 // machines returns those that can be members.
 func (o *operator) machines() []*machine { return append(slices.Clone(o.homes), o.spare) }
@@ -55,9 +44,9 @@ func addressesOf(machines []*machine) (all []string) {
 	return all
 }
 
-// mixed reports whether a machine is at the earlier version, which lacks some guards against mistakes.
+// mixed reports whether a machine has the earlier release, which lacks some guards against mistakes.
 func (o *operator) mixed() bool {
-	return slices.ContainsFunc(o.machines(), func(m *machine) bool { return m.release != releaseCurrent })
+	return slices.ContainsFunc(o.machines(), func(m *machine) bool { return m.earlier })
 }
 
 func (o *operator) setOf(m *machine) *process.Set {
@@ -148,11 +137,8 @@ func (o *operator) specOf(m *machine, peers []string) (process.Spec, error) {
 	if m.witness {
 		spec.Args = append(spec.Args, "--witness")
 	}
-	switch m.release {
-	case releaseEarlier:
+	if m.earlier {
 		spec.Binary = o.options.Earlier
-	case releaseHeld:
-		spec.Args = append(spec.Args, "--hold-version", strconv.Itoa(int(version.Latest-1)))
 	}
 	return spec, nil
 }

@@ -167,23 +167,19 @@ func (o *operator) firstFlags(m *machine) []string {
 }
 
 // changeRelease upgrades or downgrades the machines one after the other, and sometimes stops halfway.
-// A machine gets the earlier build, this build with a hold, or this build alone. Commands always come from this
-// build. Until all machines are upgraded, the operator avoids the mistakes that only this release refuses (o.guarded).
+// Commands always come from this build. Until all machines are upgraded, the operator avoids the
+// mistakes that only this release refuses (o.guarded).
 func (o *operator) changeRelease(ctx context.Context, r *rand.Rand) error {
-	to := pick(r, releaseEarlier, releaseCurrent)
-	if pick(r, o.homes...).release == releaseEarlier {
-		to = pick(r, releaseHeld, releaseHeld, releaseCurrent)
-	}
-	o.held = o.held && to != releaseCurrent
+	toEarlier := !pick(r, o.homes...).earlier && r.IntN(2) == 0
 	o.guarded = false
 	machines := o.machines()
 	for _, i := range r.Perm(len(machines))[:pick(r, len(machines), 1+r.IntN(len(machines)))] {
 		m := machines[i]
-		if m.release == to {
+		if m.earlier == toEarlier {
 			continue
 		}
 		served := o.steady() && !o.mayLeave[m.address] && o.get(ctx, m, "/v1/members", nil) == nil
-		m.release = to
+		m.earlier = toEarlier
 		if err := o.stop(m); err != nil {
 			return err
 		}

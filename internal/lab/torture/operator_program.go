@@ -55,7 +55,7 @@ func (o *operator) foundPreloaded(ctx context.Context, r *rand.Rand, m *machine)
 	}
 	o.preload = []string{"--preload", strconv.Itoa(len(o.list))}
 	flags := o.firstFlags(m)
-	if m.release != releaseEarlier && r.IntN(2) == 0 {
+	if !m.earlier && r.IntN(2) == 0 {
 		if err := errors.Join(try("--init"), o.stop(m)); err != nil {
 			return err
 		}
@@ -135,7 +135,6 @@ func (o *operator) startWithWrongOptions(ctx context.Context, r *rand.Rand) erro
 		[]string{"--init", "--machine", "durable"},
 		[]string{"--join-later", "--peers", peers, "--machine", "durable"},
 		[]string{"--init", "--cluster-name", "two words"},
-		[]string{"--init", "--hold-version", "99"},
 		[]string{"--join"},
 		nil,
 	)

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/fault"
 	"paxos/internal/sys/terminal"
@@ -26,10 +25,9 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 	} else if err != nil {
 		return fmt.Errorf("start a second cluster: %w", err)
 	}
-	beginsEarlier := o.options.Earlier != "" && r.IntN(4) > 0
-	if beginsEarlier {
+	if o.options.Earlier != "" && r.IntN(4) > 0 {
 		for _, m := range o.machines() {
-			m.release = releaseEarlier
+			m.earlier = true
 		}
 	}
 	founders := o.homes
@@ -53,13 +51,7 @@ func (o *operator) found(ctx context.Context, r *rand.Rand) error {
 			return err
 		}
 	}
-	if err := o.settle(ctx, r); err != nil || !beginsEarlier {
-		return err
-	}
-	// From release 0.4 on, the earlier build chooses a founding id itself. Then there is none that a hold could prevent.
-	ctxtime.Sleep(ctx, learnedPatience)
-	o.held = !slices.ContainsFunc(o.homes, func(m *machine) bool { return o.hasFounding(ctx, m) == nil })
-	return nil
+	return o.settle(ctx, r)
 }
 
 // foundTwin starts a second cluster with the same name, and keeps a backup and a copy of its store.
@@ -294,11 +286,8 @@ func (o *operator) checkMembers(ctx context.Context, r *rand.Rand) error {
 		if err := errors.Join(o.get(ctx, m, "/readyz", nil), o.checkMetadata(ctx, m)); err != nil {
 			return err
 		}
-		switch err := o.hasFounding(ctx, m); {
-		case err != nil && !o.mixed(): // the next round relies on it
+		if err := o.hasFounding(ctx, m); err != nil { // the next round relies on it
 			return err
-		case err == nil && o.held:
-			return fmt.Errorf("%w: the cluster is held at an earlier version, but %s has a founding id", errFalseSuccess, m.name)
 		}
 	}
 	o.guarded = !o.mixed()

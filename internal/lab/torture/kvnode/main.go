@@ -48,9 +48,6 @@ func main() {
 	flag.StringVar(&s.network, "network", "mount", "what accepts the peers: mount, listener, tls, host, or journal for a host with a journal")
 	flag.IntVar(&s.preload, "preload", 0, "begin with a ledger of the numbers from 1 to this one")
 	flag.BoolVar(&s.large, "large", false, "pad some commands beyond engine.MaxCommand")
-	if hold := reflect.ValueOf(&s.Options).Elem().FieldByName("HoldVersion"); hold.IsValid() { // earlier releases lack it
-		flag.IntVar(hold.Addr().Interface().(*int), "hold-version", 0, "hold the cluster at this version")
-	}
 	flag.Parse()
 	if err := s.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "kvnode:", err)
