@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"path/filepath"
-	"sync/atomic"
 
 	"paxos/protocol"
 	"paxos/wal"
@@ -16,7 +15,7 @@ import (
 // Invariant: if the note with the bound is intact, the store has never promised a higher round.
 //
 // The database cannot prove that. bbolt silently undoes its last transaction if the newer meta page is
-// damaged, and earlier releases write to the log without keeping a bound. They do delete the note.
+// damaged. A store of release 0.3 or earlier has no bound until this release opens it.
 
 // boundName is the note with the bound.
 var boundName = filepath.Join(LogName, wal.NoteName)
@@ -25,16 +24,11 @@ var boundName = filepath.Join(LogName, wal.NoteName)
 // bound only once in this many elections.
 const promiseReach = 100
 
-// promiseBound knows the two bounds for the promises of a store: that note, and the promise in the database.
-//
-// No lock guards round, proven and damage: after Open, they belong to the goroutine that calls Commit.
-// databaseRound is written with Store.databaseMu held. Commit reads it without, so that it need not wait for a checkpoint.
+// promiseBound is that note. No lock guards it: after Open, it belongs to the goroutine that calls Commit.
 type promiseBound struct {
 	round  uint64 // in the note
 	proven bool   // the note is intact
 	damage error  // why Open has found it not to be, if it exists
-
-	databaseRound atomic.Uint64 // the round of Store.last.Promised
 }
 
 // open takes the result of Store.loadNote for the note.
@@ -75,25 +69,4 @@ func (p *promiseBound) refuseSalvage(damage error) error {
 // highest that is left in its log, and above all that it may have lost. The bound must be proven.
 func (p *promiseBound) salvageBallot(left protocol.Ballot, id protocol.NodeID) protocol.Ballot {
 	return protocol.Ballot{Round: max(left.Round, p.round) + 1, Proposer: id, Incarnation: salvageIncarnation}
-}
-
-// databaseCovers reports whether the promise in the database is within promiseReach rounds of ballot b, or above it.
-func (p *promiseBound) databaseCovers(b protocol.Ballot) bool {
-	return b.Round <= p.databaseRound.Load()+promiseReach
-}
-
-// coverPromise keeps the promise in the database within promiseReach rounds of ballot b, which is about
-// to be written to the log. After a downgrade, release 1e35144e takes that for its bound.
-func (s *Store) coverPromise(b protocol.Ballot) error {
-	if s.bound.databaseCovers(b) {
-		return nil
-	}
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	if s.last.Promised.Less(b) { // a checkpoint may have been faster
-		next := s.last
-		next.Promised = b
-		return s.writeState(fmt.Sprintf("record the promise of ballot %s", b), next)
-	}
-	return nil
 }

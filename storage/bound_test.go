@@ -41,8 +41,9 @@ func zeroLog(t *testing.T, dir string) {
 func TestAnUndoneTransactionLowersNoPromise(t *testing.T) {
 	// Each writes the last transaction, and returns the round that it has recorded.
 	for name, last := range map[string]func(*testing.T, *world) uint64{
-		"a high ballot": func(t *testing.T, w *world) uint64 {
+		"a checkpoint of a high ballot": func(t *testing.T, w *world) uint64 {
 			must(t, w.commit(&protocol.Promised{Ballot: ballot(promiseReach + 1)}))
+			must(t, w.save(w.freeze(0)))
 			return promiseReach + 1
 		},
 		"a checkpoint": func(t *testing.T, w *world) uint64 {

@@ -36,7 +36,6 @@ func (s *Store) writeState(doing string, next state) error {
 func (s *Store) setLast(st state) {
 	s.last = st
 	s.raiseLearned(st.Applied)
-	s.bound.databaseRound.Store(st.Promised.Round)
 }
 
 // salvage opens a store whose log was refused because of damage. Until its last

@@ -83,10 +83,6 @@ func (s *Store) Commit(b *Batch) error {
 	if err := s.bound.keep(&s.storeFiles, b.highest.promise); err != nil {
 		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
 	}
-	// The same for the bound in the database, on which an earlier release relies after a downgrade.
-	if err := s.coverPromise(b.highest.promise); err != nil {
-		return err
-	}
 	// The commit point. A crash during the write leaves the whole batch or none of it.
 	end, err := s.log.Commit(&b.log)
 	switch {
