@@ -110,8 +110,6 @@ func TestObjectsThatResembleWrappersSurviveExportAndImport(t *testing.T) {
 		}
 	}
 	other.says(want, "list", other.File())
-	// The import of release 1e35144e would take 21.5 out of the bare object.
-	s.says(`{"value":`+objects[2]+"}\n", "export", s.File(), "--from", "2", "--limit", "1")
 }
 
 func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {

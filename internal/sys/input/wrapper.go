@@ -60,7 +60,7 @@ func IsWrapper(line []byte) bool {
 }
 
 // ResemblesWrapper reports whether a line is an object with a field "value", and no other but "index",
-// in any case and any number of times. The import of release 0.3 takes all these for wrappers.
+// in any case and any number of times.
 func ResemblesWrapper(line []byte) (hasValue bool) {
 	fields, _ := Fields(line) // none after an error
 	for _, f := range fields {

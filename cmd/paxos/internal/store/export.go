@@ -267,8 +267,7 @@ func (x *valueExport) entry(index uint64, payload []byte) (err error) {
 	writesJSON := !x.verbatim && !x.flags.format.Text
 	object := writesJSON && len(payload) > 0 && payload[0] == '{'
 	if object && !x.objectsDecided {
-		// Not IsWrapper: the file may be imported by an earlier release.
-		x.objectsDecided, x.wrapsObjects = true, input.ResemblesWrapper(payload)
+		x.objectsDecided, x.wrapsObjects = true, input.IsWrapper(payload)
 	}
 	switch {
 	case x.flags.indexes:
