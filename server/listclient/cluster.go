@@ -61,7 +61,7 @@ func (c *Client) expectCluster(request http.Header, wanted listIDs) {
 func (c *Client) checkCluster(s *server, answer http.Header, wanted listIDs) *Error {
 	for i, header := range idHeaders {
 		id := answer.Get(header.name)
-		if id == "" { // earlier releases send none
+		if id == "" { // a proxy has dropped it, or the cluster has no founding id yet
 			continue
 		}
 		if wanted[i] != "" && wanted[i] != id {

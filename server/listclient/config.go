@@ -64,7 +64,7 @@ type Config struct {
 	GiveUp time.Duration
 	// WatchSilence is how long a watch may receive nothing before it continues
 	// at another server. Default: Timeout plus the 2 s between a server's keep-alives,
-	// or 35 s with a server of an earlier release, which does not announce them.
+	// or 35 s if the answer does not announce them, as behind a proxy that drops headers.
 	WatchSilence time.Duration
 
 	// Pipeline is the number of append batches in flight, 1 to 16. By default it is

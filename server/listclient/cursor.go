@@ -40,7 +40,7 @@ func (c *Client) after(ctx context.Context, cursor string, attempt func(*stream,
 	}
 }
 
-// cursorSyntax matches INDEX@CLUSTER.FOUNDING. Servers of earlier releases name fewer ids.
+// cursorSyntax matches INDEX@CLUSTER.FOUNDING. A saved cursor may have fewer ids.
 var cursorSyntax = regexp.MustCompile(`^(-1|[0-9]{1,18})@(?:([0-9a-f]{16})(?:\.([0-9a-f]{16}))?)?$`)
 
 // parseCursor returns the index that follows a cursor, and the ids of its list.

@@ -3,8 +3,6 @@ package listclient_test
 import (
 	"context"
 	"errors"
-	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -170,22 +168,6 @@ func TestAWatchBeginsAtFirstAndEndsWhenItIsOvertaken(t *testing.T) {
 				ensure.NoError(t, err)
 				_, err = c.AppendIn(ctx, session.ID, 1, []value.Value{value.Int(6), value.Int(7), value.Int(8), value.Int(9)}) // in one request
 				ensure.NoError(t, err)
-			}
-		}
-	})
-}
-
-func TestAServerWithoutTheEndpointMustBeUpgraded(t *testing.T) {
-	testbed.Test(t, func(t *testing.T) {
-		old := listclient.StartHTTP(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			http.Error(w, `{"error":{"code":"not_found","message":"no such path","outcome":"not_done"}}`, http.StatusNotFound)
-		}))
-		c := listclient.Connect(t, listclient.Config{Servers: []string{old.Listener.Addr().String()}})
-		_, trim := c.Trim(minute(t), 1)
-		_, _, read := c.Retention(minute(t))
-		for _, err := range []error{trim, read, c.SetRetention(minute(t), listclient.Retention{})} {
-			if !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), "upgrade") {
-				t.Errorf("got %v", err)
 			}
 		}
 	})

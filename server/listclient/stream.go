@@ -143,7 +143,7 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 	defer answer.close()
 	next := s.next
 	if next == FromFirst {
-		next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // a release that cannot trim sends none
+		next, _ = strconv.ParseUint(answer.Header.Get("Paxos-First"), 10, 64) // 0 if a proxy has dropped it
 	}
 	if !strings.HasPrefix(answer.Header.Get("Content-Type"), "application/x-ndjson") || !beginsAt(answer.Header, next) {
 		return l.reject(otherQuery)
@@ -171,7 +171,7 @@ func (s *stream) list(l *sender, query string, fresh *Freshness) *Error {
 // otherQuery is the message for a response that has other entries, or another format, than the request named.
 const otherQuery = "the response does not match the request; a proxy must pass on the query string"
 
-// beginsAt reports whether the entries of a response begin at an index. Servers of earlier releases do not name it.
+// beginsAt reports whether the entries of a response begin at an index. A proxy may have dropped that header.
 func beginsAt(h http.Header, index uint64) bool {
 	from := h.Get("Paxos-From")
 	return from == "" || from == strconv.FormatUint(index, 10)

@@ -234,7 +234,7 @@ export class Client {
     const limit = () => (left === Infinity ? "" : `&limit=${left}`);
     const request = () => ({ path: `/v1/list?format=ndjson${start()}${limit()}`, ids: position.ids });
     return this.#stream(request, limits, async function* (lines, headers) {
-      const from = position.index ?? natural(Number(headers.get("Paxos-First") ?? 0), "Paxos-First"); // absent if a release cannot trim
+      const from = position.index ?? natural(Number(headers.get("Paxos-First") ?? 0), "Paxos-First"); // a proxy may drop the header
       checkAnswers(headers, from, "application/x-ndjson");
       position.index = from;
       const length = natural(Number(headers.get("Paxos-Length") ?? NaN), "Paxos-Length");
@@ -328,7 +328,7 @@ function stringifyAll(values) {
  * @param {number | undefined} start
  */
 function checkAnswers(headers, start, mediaType = "") {
-  const begins = Number(headers.get("Paxos-From") ?? start); // absent in earlier releases
+  const begins = Number(headers.get("Paxos-From") ?? start); // a proxy may drop the header
   if (begins !== start || !(headers.get("Content-Type") ?? "").startsWith(mediaType)) {
     throw new Error("the response does not match the request; a proxy must pass on the query string");
   }

@@ -62,7 +62,7 @@ class AlreadyWaiting(ValueError):
 
 def check_answers(response: Response, start: int, media_type: str = "") -> None:
     """Raises unless a response has the first index and the format that the query named."""
-    begins = int(response.headers.get("paxos-from", start))  # earlier releases send no header
+    begins = int(response.headers.get("paxos-from", start))  # a proxy may drop the header
     if begins != start or not response.headers.get("content-type", "").startswith(media_type):
         raise ValueError("the response does not match the request; a proxy must pass on the query string")
 
@@ -202,7 +202,7 @@ class Reader:
         limit = "" if self._left is None else f"&limit={self._left}"
         response = await attempt.send(Request(f"/v1/list?format=ndjson{start}{limit}", ids=position.ids))
         length = int(response.headers["paxos-length"])
-        first = int(response.headers.get("paxos-first", 0))  # a release that cannot trim sends no header
+        first = int(response.headers.get("paxos-first", 0))  # a proxy may drop the header
         check_answers(response, position.index if isinstance(position.index, int) else first, "application/x-ndjson")
         if not isinstance(position.index, int):
             position.index = first if position.index == "first" else length
