@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"paxos/engine/internal/apply"
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
@@ -18,8 +20,8 @@ import (
 const (
 	// clockEvery is the shortest interval between two time notes of a node. Each counts as 16 KiB towards large.Reach.
 	clockEvery = 100 * time.Millisecond
-	// firstRecheck and longestRecheck limit the pauses between checks whether all members support notes.
-	firstRecheck, longestRecheck = 500 * time.Millisecond, 10 * time.Second
+	// firstRetry and longestRetry limit the pauses between attempts to enable notes.
+	firstRetry, longestRetry = 500 * time.Millisecond, 10 * time.Second
 	// farAhead is the lead of the commands' time over this node's clock that is logged, once in aheadRemind.
 	farAhead    = time.Minute
 	aheadRemind = 10 * time.Minute
@@ -27,58 +29,54 @@ const (
 
 // clock is the state of a node's time notes.
 type clock struct {
-	checked chan struct{} // closed after the first check of the members
-	mu      sync.Mutex
-	notedAt time.Time
+	enabling *semaphore.Weighted // held during a request to enable notes, so that waiting commands do not each make one
+	mu       sync.Mutex
+	notedAt  time.Time
 }
+
+func newClock() *clock { return &clock{enabling: semaphore.NewWeighted(1)} }
 
 // hasNotes reports whether the cluster is known to allow notes.
 func (e *Engine) hasNotes() bool { return notes.Enabled(e.node.View().Front()) }
 
-// startClock checks the members until all of them support notes.
+// startClock enables notes for the commands of Begin, which does not wait for that.
 func (e *Engine) startClock(ctx context.Context) {
-	checked := sync.OnceFunc(func() { close(e.clock.checked) })
-	defer checked()
 	for failures := 0; ; failures++ {
-		err := e.node.RequireFeatures(ctx)
-		if err == nil || ctx.Err() != nil || errors.Is(err, ErrRemoved) || errors.Is(err, ErrStopped) {
-			return
-		}
-		if checked(); failures == 0 {
-			e.log.Warn("commands have no time yet", "reason", err)
-		}
-		if ctxtime.Sleep(ctx, rtt.BackOff(firstRecheck, longestRecheck, failures)) != nil {
+		err := e.awaitClock(ctx)
+		if err == nil || errors.Is(err, ErrRemoved) || ctxtime.Sleep(ctx, rtt.BackOff(firstRetry, longestRetry, failures)) != nil {
 			return
 		}
 	}
 }
 
-// awaitClock waits until a command would get a time, or it is known that it cannot yet.
+// awaitClock waits until a command would get a time. That needs a majority, as the command does, but no other member.
 func (e *Engine) awaitClock(ctx context.Context) error {
-	if e.clock == nil {
+	if e.clock == nil || e.hasNotes() {
 		return nil
 	}
-	select {
-	case <-e.clock.checked:
-		return nil
-	case <-ctx.Done():
+	if e.clock.enabling.Acquire(ctx, 1) != nil {
 		return context.Cause(ctx)
 	}
+	defer e.clock.enabling.Release(1)
+	return e.node.EnableNotes(ctx)
 }
 
-// noteTime must be called before a command is begun.
-func (e *Engine) noteTime() {
+// noteTime must be called before a command is begun. After an error, which is ErrNotDone, the command must not be begun.
+func (e *Engine) noteTime() error {
 	if e.clock == nil {
-		return
+		return nil
 	}
 	// Other callers wait for the lock, so their commands follow the note, too.
 	e.clock.mu.Lock()
 	defer e.clock.mu.Unlock()
 	// Begin does not wait until a new store has caught up, so the answer to the join counts, too.
 	if now := time.Now(); now.Sub(e.clock.notedAt) >= clockEvery && (e.identity.Notes || e.hasNotes()) {
-		e.node.TryPart(notes.Time(now))
+		if err := e.node.TryPart(notes.Time(now)); err != nil {
+			return outcomeError{ErrNotDone, err}
+		}
 		e.clock.notedAt = now
 	}
+	return nil
 }
 
 // watchTime makes a machine log if its time stands still, because a clock was far ahead.

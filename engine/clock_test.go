@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -24,9 +25,9 @@ func TestATimeFarAheadOfTheClockIsLogged(t *testing.T) {
 				t.Fatalf("%d warnings, want %d:\n%s", got, want, log)
 			}
 		}
-		n.node.TryPart(notes.Time(time.Now().Add(5 * time.Second)))
+		must(t, n.node.TryPart(notes.Time(time.Now().Add(5*time.Second))))
 		wantWarnings(0)
-		n.node.TryPart(notes.Time(time.Now().Add(3 * aheadRemind)))
+		must(t, n.node.TryPart(notes.Time(time.Now().Add(3*aheadRemind))))
 		wantWarnings(1)
 		time.Sleep(aheadRemind)
 		wantWarnings(2)
@@ -58,18 +59,42 @@ func TestTheFirstCommandAfterAJoinHasTheTime(t *testing.T) {
 	}
 }
 
-// Package notes, invariant 5.
-func TestAJoinBringsNoTimeIntoAClusterThatIsHeld(t *testing.T) {
+func TestACommandAfterAFullDiskHasTheTime(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		first, late := founderAndJoiner(t)
-		first.options.HoldVersion = 1
-		startStamped(t, first, nil)
-		must(t, first.AddMember(patient(t), late.options.Self))
-		startStamped(t, late, nil)
-		at, err := late.Begin(nil).Wait(patient(t))
+		n := newNodes(t, 1)[0]
+		volume := volumeOf(n.options.Dir)
+		volume.Resize(200 << 20)
+		n.options.ReserveBytes = testReserve
+		startStamped(t, n, nil)
+		timeOf(t, n)
+		crowd(n)
+		eventually(t, "it refuses commands", func() bool { return n.Status().Full })
+		time.Sleep(time.Minute + clockEvery/2) // so that the space is noticed between two time notes
+		freed := time.Now()
+		volume.Occupy(0)
+		at, err := n.Propose(patient(t), nil)
+		for ; errors.Is(err, ErrFull) && time.Since(freed) < time.Minute; at, err = n.Propose(patient(t), nil) {
+			time.Sleep(7 * time.Millisecond)
+		}
 		must(t, err)
-		if !at.(time.Time).IsZero() {
-			t.Errorf("the command has the time %v", at)
+		if at.(time.Time).Before(freed) {
+			t.Errorf("the command has a time from %v before the space was freed", freed.Sub(at.(time.Time)))
+		}
+	})
+}
+
+func TestAFullNodeRefusesACommandThatWaitsForItsTime(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		nodes := startLists(t, 200, 200, 200) // without machines, they enable no notes
+		n := nodes[2]
+		crowd(n)
+		for range 3 {
+			must(t, appendMiB(nodes[0]))
+		}
+		n.stop()
+		startStamped(t, n, nil)
+		if _, err := n.Propose(patient(t), nil); !errors.Is(err, ErrFull) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("Propose: %v", err)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 
 	"paxos/internal/core/meeting"
+	"paxos/internal/core/version"
 	"paxos/internal/peers/discovery"
 	"paxos/protocol"
 )
@@ -27,16 +28,13 @@ func (e *Engine) authorizePeer(r *http.Request) error {
 		return err
 	}
 	if lacksCard(r) {
-		return errors.New("a node of release 0.3 or earlier cannot take part in this cluster: " + upgradeRemedy)
+		return errors.New("a node of release 0.3 or earlier cannot take part in this cluster: " + version.Remedy)
 	}
 	return e.members.Admit(r)
 }
 
-// upgradeRemedy appears in the logs of both sides, because every release logs the text of a refusal.
-const upgradeRemedy = "stop all members that run such a release, and upgrade them (docs/reference/upgrade.md)"
-
-// lacksCard reports whether a member connects without a card, which is the only sign of a release that is too old.
-// The transport refuses, and explains, a request that names no member, and one between a node and a Host.
+// lacksCard reports whether a member connects without a card, which is the only sign of a release that is too old. Both
+// sides log the refusal. The transport refuses, and explains, a request that names no member, and one between a node and a Host.
 func lacksCard(r *http.Request) bool {
 	return r.Header.Get(discovery.SenderHeader) != "" && r.Header.Get(discovery.CardHeader) == "" && r.Header.Get(groupsHeader) == ""
 }
@@ -80,7 +78,7 @@ func (h *Host) authorizePeer(r *http.Request) error {
 		return err
 	}
 	if lacksCard(r) {
-		return errors.New("a host of release 0.4 or earlier cannot take part in these groups: " + upgradeRemedy)
+		return errors.New("a host of release 0.4 or earlier cannot take part in these groups: " + version.Remedy)
 	}
 	var cards []meeting.Card
 	_ = json.Unmarshal([]byte(r.Header.Get(groupsHeader)), &cards) // a node without a Host sends none

@@ -1,17 +1,13 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
-	"paxos/internal/core/version"
-	"paxos/node"
 )
 
 // errNoMachine is returned by calls that only a node with a Machine has.
@@ -64,16 +60,8 @@ func (e *Engine) voidAbandoned(ctx context.Context) {
 	}
 }
 
-// imagesMayPass reports whether an image may reach beyond the last command. Before version 3,
-// a node fails if a Durable machine has another position after Restore than the image.
+// imagesMayPass reports whether an image may reach beyond the last command.
+// The image must then hold the position of a Durable machine, which is among the notes.
 func (e *Engine) imagesMayPass() bool {
-	if resolve(e.options.Machine).Applied == nil {
-		return true
-	}
-	if !e.hasNotes() { // the position is among the notes, which version 1 would pass to Restore
-		return false
-	}
-	st, err := e.node.StatusContext(e.life)
-	earlier := func(v node.MemberVersion) bool { return version.Number(cmp.Or(v.Hold, v.Version)) < version.V3 }
-	return err == nil && len(st.Versions) == len(st.Members) && !slices.ContainsFunc(st.Versions, earlier)
+	return resolve(e.options.Machine).Applied == nil || e.hasNotes()
 }

@@ -194,7 +194,6 @@ func TestANodeThatMissedTheWitnessNamesTheMemberWithTheData(t *testing.T) {
 			away, witness := nodes[1], nodes[3]
 			for _, n := range nodes {
 				n.options.Peers = n.options.Peers[:3]
-				n.options.HoldVersion = 2 // no founding id, as after a stop before it was saved
 			}
 			witness.options.Init = false
 			witness.options.Join = true

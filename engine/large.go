@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -37,8 +36,7 @@ const (
 	completePoll  = 5 * time.Millisecond
 )
 
-// formatHeader names the newest store format (docs/internals/storage.md) that a node can read, when it connects to
-// another one. Nodes of earlier releases do not send it. They can read format 2.
+// formatHeader has a number that release 0.7 requires of each node before it stores large commands or values, or adds a witness.
 const (
 	formatHeader = "Paxos-Format"
 	format       = "4"
@@ -46,14 +44,13 @@ const (
 
 // dataKind is a way to store data in several entries.
 type dataKind struct {
-	split  func(data []byte, size int) [][]byte
-	format int  // the first one that has it
-	kept   bool // the data stays in the list permanently, even if it is incomplete
+	split func(data []byte, size int) [][]byte
+	kept  bool // the data stays in the list permanently, even if it is incomplete
 }
 
 var (
-	commandData = dataKind{large.Data, 3, false}
-	valueData   = dataKind{large.Fragments, 4, true}
+	commandData = dataKind{split: large.Data}
+	valueData   = dataKind{split: large.Fragments, kept: true}
 )
 
 // sender is what the large commands of a node share.
@@ -84,7 +81,9 @@ func (s *sender) awaitTurn(ctx context.Context, kind dataKind, share int64) erro
 func (e *Engine) beginLarge(ctx context.Context, command []byte) (Pending, error) {
 	indexes, err := e.storeData(ctx, commandData, command)
 	if err == nil {
-		e.noteTime()
+		err = e.noteTime()
+	}
+	if err == nil {
 		var pending node.Pending
 		if pending, err = e.node.BeginPart(ctx, large.Last(command, indexes)); err == nil {
 			return Pending{engine: e, pending: pending}, nil
@@ -128,9 +127,6 @@ func (e *Engine) storeData(ctx context.Context, kind dataKind, command []byte) (
 // storeBatch appends some data. It tries again while too many other commands are pending.
 func (e *Engine) storeBatch(ctx context.Context, kind dataKind, batch []byte) ([]node.Placed, error) {
 	for parts := kind.split(batch, large.DataBytes); ; {
-		if err := e.checkFormats(kind.format); err != nil {
-			return nil, err
-		}
 		placed, err := e.node.AppendParts(ctx, parts)
 		if !errors.Is(err, ErrBusy) {
 			return placed, err
@@ -156,24 +152,4 @@ func (s *sender) letComplete(ctx context.Context, overlap func() uint64) error {
 		}
 	}
 	return nil
-}
-
-// checkFormats returns an error if a node cannot read the parts of a format.
-// It would neither vote for them nor apply them, nor anything after them.
-func (e *Engine) checkFormats(needed int) error {
-	if id := e.nodeBefore(needed); id != 0 {
-		return fmt.Errorf("%w: node %s runs an earlier release, which reads only commands of up to %d bytes: upgrade it", ErrTooLong, id, MaxCommand)
-	}
-	return nil
-}
-
-// nodeBefore returns a node whose release was older than a format when it last connected, or 0 if there is none.
-func (e *Engine) nodeBefore(format int) NodeID {
-	for _, p := range e.transport.Peers() {
-		header := e.transport.LastHeader(p.ID)
-		if reads, _ := strconv.Atoi(header.Get(formatHeader)); header != nil && reads < format {
-			return p.ID
-		}
-	}
-	return 0
 }

@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
-	"net"
 	"runtime"
 	"strings"
 	"sync"
@@ -230,31 +228,6 @@ func TestOnlyCommandsWithinTheLimitsAreAccepted(t *testing.T) {
 	})
 }
 
-func TestLongCommandsWaitForTheUpgradeOfAllNodes(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		nodes := longer(newNodes(t, 3))
-		nodes[0].start()
-		nodes[1].start()
-		command := longCommand(1, 20_000)
-		if _, err := nodes[0].Propose(patient(t), command); err != nil {
-			t.Fatal(err)
-		}
-		conn := connectAsNode3(t, nodes[0], "") // like an earlier release, which names no format
-		if _, err := nodes[0].Propose(patient(t), command); !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
-			t.Errorf("with an earlier release: %v", err)
-		}
-		propose(t, nodes[0], "short")
-		conn.Close()
-		eventually(t, "the connection has ended", func() bool { return !nodes[0].transport.Peers()[1].Heard })
-		if _, err := nodes[0].AddMemberAs(patient(t), "127.0.0.1:1", KindWitness); !errors.Is(err, ErrConflict) || !strings.Contains(err.Error(), "node 3 runs an earlier release") {
-			t.Errorf("a witness, while the earlier release is down: %v", err)
-		}
-		nodes[2].start()
-		eventually(t, "the upgraded node has connected", func() bool { return nodes[0].transport.Peers()[1].Heard })
-		propose(t, nodes[0], string(command))
-	})
-}
-
 // The clients of incomplete commands may have died, so others wait for a limited time.
 func TestLongCommandsLeaveRoomForImages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // its clock moves only while all wait
@@ -283,18 +256,6 @@ func TestLongCommandsLeaveRoomForImages(t *testing.T) {
 	})
 }
 
-// connectAsNode3 connects to a node as its peer, with further lines in the header.
-func connectAsNode3(t *testing.T, to *testNode, header string) net.Conn {
-	conn, err := to.dial(t.Context(), to.options.Self)
-	must(t, err)
-	t.Cleanup(func() { conn.Close() })
-	fmt.Fprintf(conn, "GET %s HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: paxos-peer/1\r\nPaxos-Cluster: %s\r\nPaxos-Sender: 3\r\n%s\r\n",
-		PeerPath, to.identity.Cluster, header)
-	_, err = conn.Read(make([]byte, 1)) // the answer follows the admission
-	must(t, err)
-	return conn
-}
-
 func TestAValueThatCannotBeStoredIsNotDone(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		n := newNodes(t, 3)[0] // without a majority
@@ -308,8 +269,6 @@ func TestAValueThatCannotBeStoredIsNotDone(t *testing.T) {
 		brief, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		refused(brief, context.DeadlineExceeded)
-		connectAsNode3(t, n, formatHeader+": 3\r\n")
-		refused(patient(t), ErrTooLong)
 	})
 }
 

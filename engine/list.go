@@ -93,7 +93,7 @@ func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 
 // Trim drops the values below an index from all nodes, and returns the index of the first retained value. It is
 // only for clusters without a Machine. It works while appends return ErrFull, and repeating it has no effect. It returns
-// node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported while a member runs a release that cannot trim.
+// node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported for a first trim while a member has a Machine or has never run.
 func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error) {
 	if err := l.readyToChange(ctx); err != nil {
 		return 0, err

@@ -128,9 +128,9 @@ type Entry struct {
 	// a node's clock showed when it proposed this command or an earlier one, or up to 0.1 s less. So a
 	// clock that is ahead stops it until the others have caught up. Its location is UTC.
 	//
-	// It is the zero Time until all members have reported a release that has it, so check IsZero before
-	// you compute a deadline. Propose and BeginContext wait for the first attempt to find that out. Begin
-	// does not: if the store lacks the answer, and no join has brought it, the command gets the previous one's time.
+	// A command of Propose or BeginContext always has a time. Begin does not wait: right after a node's first start, its
+	// command may get the previous one's time, or the zero Time. A command that an earlier release has proposed may have
+	// the zero Time too, also when it is replayed. So check IsZero before you compute a deadline.
 	Time time.Time
 	// Command is as in Machine.Apply.
 	Command []byte

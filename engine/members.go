@@ -45,7 +45,7 @@ type Member = node.Member
 //	QuorumRoundTrip  the leader's round trip to a majority; 0: unknown
 //
 //	ClusterVersion  the lowest version of the engine that a member can run
-//	Versions        each member's version, its Options.HoldVersion, and whether it is too old to catch up
+//	Versions        each member's version, and whether it is too old to catch up
 //
 //	Condition   ConditionOK, or why this node cannot do its part
 //	Conditions  nil; only node.Survey sets it
@@ -191,10 +191,6 @@ func (e *Engine) AddMemberAs(ctx context.Context, address string, kind MemberKin
 	address, err := dialable(address)
 	if err != nil {
 		return Member{}, err
-	}
-	// Releases report only their format. Those with large values also know witnesses.
-	if id := e.nodeBefore(valueData.format); id != 0 && kind == KindWitness {
-		return Member{}, tagged(fmt.Errorf("%w: node %s runs an earlier release, which cannot connect to a witness: upgrade it", ErrConflict, id))
 	}
 	member, err := e.node.AddMemberAs(ctx, address, kind)
 	return member, tagged(err)

@@ -13,8 +13,7 @@ import (
 // SetMetadata replicates a value of up to 1 KiB for this member, such as the address of its HTTP
 // server. It lasts until it is set again or the member is removed. The node needs a Machine.
 //
-// Errors are those of Propose. The cause is node.ErrUnsupported while a member runs a release without
-// metadata, or has such a HoldVersion.
+// Errors are those of Propose.
 func (e *Engine) SetMetadata(ctx context.Context, value string) error {
 	if len(value) > notes.MaxMetadata {
 		return outcome(fmt.Errorf("%w: metadata of %d bytes, the limit is %d", ErrTooLong, len(value), notes.MaxMetadata))

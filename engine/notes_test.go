@@ -191,49 +191,46 @@ func TestWatchersLearnOfMembersAndTheirMetadata(t *testing.T) {
 	})
 }
 
-// A member that has never answered may run an earlier release.
-func TestThereAreNoNotesUntilAllMembersSupportThem(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		nodes := newNodes(t, 3)
-		startStamped(t, nodes[0], nil)
-		startStamped(t, nodes[1], nil)
-		if err := nodes[0].SetMetadata(patient(t), "v"); !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) {
-			t.Errorf("SetMetadata: %v", err)
-		}
-		if at := timeOf(t, nodes[0]); !at.IsZero() || nodes[0].List().View().Length() != 1 {
-			t.Errorf("the command has the time %v, and the list %d entries", at, nodes[0].List().View().Length())
-		}
-		startStamped(t, nodes[2], nil)
-		eventually(t, "the check passes", nodes[0].hasNotes)
-		if timeOf(t, nodes[0]).IsZero() {
-			t.Error("the command has no time")
-		}
-		agree(t, nodes, 2)
-	})
+func TestCommandsHaveATimeWhileAFounderHasNeverRun(t *testing.T) {
+	for name, propose := range map[string]func(*testNode) (any, error){
+		"Propose": func(n *testNode) (any, error) { return n.Propose(patient(n.t), nil) },
+		"BeginContext": func(n *testNode) (any, error) {
+			pending, err := n.BeginContext(patient(n.t), nil)
+			must(n.t, err)
+			return pending.Wait(patient(n.t))
+		},
+	} {
+		t.Run(name, simulated(func(t *testing.T) {
+			nodes := newNodes(t, 3)
+			startStamped(t, nodes[0], nil)
+			startStamped(t, nodes[1], nil)
+			began := time.Now()
+			at, err := propose(nodes[0])
+			must(t, err)
+			if at.(time.Time).Before(began) {
+				t.Errorf("the command has the time %v", at)
+			}
+			must(t, nodes[0].SetMetadata(patient(t), "v"))
+			startStamped(t, nodes[2], nil)
+			agree(t, nodes, 1)
+		}))
+	}
 }
 
-func TestThereAreNoNotesWhileTheClusterIsHeld(t *testing.T) {
+func TestACommandThatWaitsForItsTimeIsNotDoneWhenTheNodeStops(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		n := newNodes(t, 1)[0]
-		n.options.HoldVersion = 1
+		n := newNodes(t, 3)[0]
 		startStamped(t, n, nil)
-		if at := timeOf(t, n); !at.IsZero() {
-			t.Errorf("the command has the time %v", at)
-		}
-		_, termErr := n.Term(patient(t))
-		for _, err := range []error{termErr, n.SetMetadata(patient(t), "v")} {
-			if !errors.Is(err, node.ErrUnsupported) || !errors.Is(err, ErrNotDone) || !strings.Contains(err.Error(), "Options.HoldVersion") {
-				t.Errorf("a note: %v", err)
-			}
-		}
-		if got := n.Status().ClusterVersion; got != 1 {
-			t.Errorf("cluster version %d during the hold", got)
-		}
+		e := n.Engine
+		result := make(chan error)
+		go func() {
+			_, err := e.Propose(patient(t), nil)
+			result <- err
+		}()
+		time.Sleep(time.Second)
 		n.stop()
-		n.options.HoldVersion = 0
-		startStamped(t, n, nil)
-		if at := timeOf(t, n); at.IsZero() || n.Status().ClusterVersion != 2 {
-			t.Errorf("after the hold: time %v, cluster version %d", at, n.Status().ClusterVersion)
+		if err := <-result; !errors.Is(err, ErrStopped) || !errors.Is(err, ErrNotDone) {
+			t.Errorf("Propose: %v", err)
 		}
 	})
 }
@@ -328,21 +325,6 @@ func TestMetadataAloneIsCompacted(t *testing.T) {
 			}
 		}))
 	}
-}
-
-func TestAHoldKeepsTheImagesOfADurableMachineAtItsPosition(t *testing.T) {
-	simulate(t, func(t *testing.T) {
-		n := often(newNodes(t, 1))[0]
-		n.options.HoldVersion = 2
-		m := &positioned{}
-		n.startPositioned(m)
-		propose(t, n, "a")
-		setMuchMetadata(t, n)
-		must(t, n.TakeImage(patient(t)))
-		if index := n.node.Images().Newest.Index; index != m.position {
-			t.Errorf("the image is at %d, the machine at %d", index, m.position)
-		}
-	})
 }
 
 func TestThePositionInAnImageOfFormat12IsRead(t *testing.T) {

@@ -197,6 +197,5 @@ func (e *Engine) startNode(c creation) (*node.Server, error) {
 		SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
 		ScrubInterval: e.options.ScrubInterval,
-		HoldVersion:   e.options.HoldVersion,
 	})
 }

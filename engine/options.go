@@ -13,7 +13,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/version"
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx/connections"
@@ -146,10 +145,6 @@ type Options struct {
 	// ScrubInterval is the pause between two passes of the scrubber, which reads the store in the
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.
 	ScrubInterval time.Duration
-	// HoldVersion keeps the cluster from using the features of later versions of the engine, so that all nodes can go
-	// back to a release of this version (docs/reference/upgrade.md); 0: no hold. While any member holds version 1, commands have
-	// no time, and Term and SetMetadata fail with node.ErrUnsupported. It cannot lower Status().ClusterVersion.
-	HoldVersion int
 
 	// Timing is for networks that are slower than a local one. Times that are 0 are derived from the others.
 	Timing Timing
@@ -195,8 +190,6 @@ func (o *Options) complete() (config.Servers, error) {
 		return nil, fmt.Errorf("Options.Cluster %q: want one word of up to 64 printable ASCII characters", o.Cluster)
 	case !config.ValidName(o.Name):
 		return nil, fmt.Errorf("Options.Name %q: want one word of up to 64 printable ASCII characters", o.Name)
-	case o.HoldVersion != 0 && version.Number(o.HoldVersion).Check() != nil:
-		return nil, fmt.Errorf("Options.HoldVersion %d: want %d to %d, or 0 for no hold", o.HoldVersion, version.V1, version.Latest)
 	case o.ReservePercent < 0 || o.ReservePercent > 100:
 		return nil, fmt.Errorf("Options.ReservePercent %d: want 0 to 100", o.ReservePercent)
 	case o.ReserveBytes < 0 || o.CheckpointBytes < 0 || o.SnapshotBytes < 0:

@@ -72,7 +72,9 @@ func (e *Engine) Begin(command []byte) Pending {
 	if machineLags := e.reader != nil && e.reader.Busy(); machineLags {
 		return Pending{err: fmt.Errorf("%w: the state machine does not keep up: %w", ErrNotDone, ErrBusy)}
 	}
-	e.noteTime() // first, because a command has the time of the last note before it
+	if err := e.noteTime(); err != nil { // first, because a command has the time of the last note before it
+		return Pending{err: err}
+	}
 	return Pending{engine: e, pending: e.node.Begin(command)}
 }
 
@@ -97,7 +99,9 @@ func (e *Engine) BeginContext(ctx context.Context, command []byte) (Pending, err
 	if len(command) > MaxCommand {
 		return e.beginLarge(ctx, command)
 	}
-	e.noteTime()
+	if err := e.noteTime(); err != nil {
+		return Pending{}, err
+	}
 	pending, err := e.node.BeginContext(ctx, command)
 	if err != nil {
 		return Pending{}, outcomeError{ErrNotDone, e.explain(err)}
@@ -125,8 +129,7 @@ func (p Pending) Wait(ctx context.Context) (any, error) {
 // sessions of List.OpenSession.
 //
 // After an error, the outcomes are still unknown. The errors are those of Read, and ErrFull. Call it again after
-// a timeout, ErrBusy or ErrFull. Any other error, such as ErrRemoved or ErrStopped, is final for this Engine. The
-// first call may return ErrBusy while a member with release 0.4 or earlier proposes commands.
+// a timeout, ErrBusy or ErrFull. Any other error, such as ErrRemoved or ErrStopped, is final for this Engine.
 func (e *Engine) Settle(ctx context.Context) error {
 	if err := e.settle(ctx); err != nil {
 		return fmt.Errorf("settle: %w", withoutOutcome{err})

@@ -73,7 +73,7 @@ func launch(ctx context.Context, o Options) (*Engine, error) {
 	e.life, e.cancel = context.WithCancel(context.Background())
 	e.notes.Store(new(notes.State))
 	if _, ok := o.Machine.(Batcher); ok {
-		e.clock = &clock{checked: make(chan struct{})}
+		e.clock = newClock()
 	}
 	// A node that has a store has joined already, so it starts at once even with JoinLater.
 	if _, err = storage.ReadIdentity(o.Dir); o.JoinLater && errors.Is(err, storage.ErrNotFormatted) {

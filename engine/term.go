@@ -37,8 +37,7 @@ type claimed struct {
 // ends with the node's leadership, and rarely without. So after an error, of Term or with ErrNotLeader,
 // call Term again for as long as the node leads: WatchLeader has nothing new to report.
 //
-// Errors are ErrNotDone, with ErrNotLeader, node.ErrUnsupported while a member runs
-// a release without terms or has such a HoldVersion, or the causes of Propose. The node needs a Machine.
+// Errors are ErrNotDone, with ErrNotLeader or the causes of Propose. The node needs a Machine.
 func (e *Engine) Term(ctx context.Context) (uint64, error) {
 	term, err := e.claim(ctx)
 	if err != nil {
@@ -108,7 +107,9 @@ func (e *Engine) ProposeInTerm(ctx context.Context, term uint64, command []byte)
 	if term == 0 || term != e.ownTerm() {
 		return nil, outcome(ErrNotLeader)
 	}
-	e.noteTime()
+	if err := e.noteTime(); err != nil {
+		return nil, err
+	}
 	return e.proposeNote(ctx, notes.Fenced(term, command))
 }
 
@@ -142,7 +143,7 @@ func (e *Engine) allowNotes(ctx context.Context) error {
 	if e.reader == nil {
 		return errNoMachine
 	}
-	return e.node.RequireFeatures(ctx)
+	return e.node.EnableNotes(ctx)
 }
 
 // proposeNote is Propose for a note.

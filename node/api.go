@@ -45,8 +45,8 @@ var (
 	ErrConflict = membership.ErrConflict
 	// ErrBeyondEnd is returned for a trim before an index that the list has not reached.
 	ErrBeyondEnd = frontend.ErrBeyondEnd
-	// ErrUnsupported is returned while a member runs a release that would not understand the request,
-	// or holds the cluster at such a version (Options.HoldVersion). The error names the member.
+	// ErrUnsupported is returned for a first trim or batch while a member has a state
+	// machine, or is not known to understand the request. The error names the member.
 	ErrUnsupported = features.ErrUnsupported
 	// ErrRemoved is returned when the server was removed from the cluster.
 	ErrRemoved = errors.New("this server was removed from the cluster")
@@ -116,8 +116,8 @@ type Status struct {
 	OnlyCopy bool
 
 	// Stale bounds the age of this server's list: it has everything
-	// that was decided longer ago. Negative: no bound is known yet. In the multicast roles, and under a
-	// leader of version 1 or 2, it lacks the time for which the last heartbeat was on its way.
+	// that was decided longer ago. Negative: no bound is known yet. In the multicast
+	// roles, it lacks the time for which the last heartbeat was on its way.
 	Stale  time.Duration
 	Uptime time.Duration
 
@@ -129,7 +129,7 @@ type Status struct {
 	Changing bool     // a change of the voters is in progress
 	Removed  bool     // this server is no longer a member
 
-	ClusterVersion int             // the lowest version that can apply the list, and the open votes of this process
+	ClusterVersion int             // the lowest version that a member can run
 	Versions       []MemberVersion // of the members that have reported one
 
 	Followers []proposer.Follower // only at the leader: the voters, as they last reported

@@ -1,12 +1,10 @@
 package node
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/binary"
 	"time"
 
-	"paxos/internal/core/version"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/transport"
@@ -21,7 +19,6 @@ type environment struct {
 	date      func() time.Time // continues while the process sleeps
 	scheduler scheduler
 	watch     Watch
-	version   version.Number // that the process runs
 }
 
 func (w environment) withDefaults() environment {
@@ -39,7 +36,6 @@ func (w environment) withDefaults() environment {
 	if w.random == nil {
 		w.random = randomUint64
 	}
-	w.version = cmp.Or(w.version, version.Latest)
 	return w
 }
 

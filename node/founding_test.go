@@ -65,21 +65,6 @@ func TestAFoundingIDIsUniqueAndSurvivesTheServerThatDecidedIt(t *testing.T) {
 	}
 }
 
-func TestNoFoundingIDIsChosenBesideAnEarlierReleaseOrAHold(t *testing.T) {
-	for name, tune := range map[string]func(*Options, *Env){"version 1": asVersion(1), "version 2": asVersion(2), "hold": heldAt(2)} {
-		w := threeFounders(t, 1)
-		w.hosts[2].startWith(tune)
-		w.pass(10 * time.Second)
-		for _, h := range w.hosts {
-			if id := h.process.Founding(); id != 0 {
-				t.Errorf("%s: %v has founding %s", name, h.peer, id)
-			}
-		}
-		w.hosts[2].startWith(asLatest)
-		w.founding()
-	}
-}
-
 func TestACopiedListIsUsedOnlyInItsFounding(t *testing.T) {
 	for offset, want := range []error{nil, storage.ErrForeign} {
 		w := threeFounders(t, 1)

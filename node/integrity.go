@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/version"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
@@ -51,6 +50,7 @@ type integrity struct {
 
 // newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
 func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw []byte) []byte) *integrity {
+	c.store.SetIndexing(c.o.servesReaders())
 	m := c.machine
 	config := repair.Config{
 		Store: c.store, Queue: damage, Log: c.o.Log, Encode: encode,
@@ -116,7 +116,6 @@ func (g *integrity) tick(now protocol.Time) error {
 	if now >= g.checkAt {
 		g.checkAt = now.Add(checkFolderEvery)
 		g.upkeep.request()
-		g.store.SetIndexing(g.o.servesReaders() && !g.machine.Features.Vetoed(version.Indexes))
 	}
 	g.repairer.Turn(now)
 	return nil

@@ -94,17 +94,3 @@ func TestASlownessThatFollowsTheLeaderRarelyMovesIt(t *testing.T) {
 		}
 	}
 }
-
-func TestAWitnessOfVersion1IsNoBadLink(t *testing.T) {
-	w := newOrderedCluster(t, 1)
-	server := w.servers(1)[0]
-	must(t, w.await(server.process.AddMemberAs("witness:1", protocol.KindWitness)))
-	w.host(protocol.RoleServer, 2).startWith(func(o *Options, env *Env) {
-		o.Witness = true
-		env.Version = 1
-	})
-	w.pass(5 * time.Second)
-	if st := server.currentStatus(); len(st.Links) > 0 || st.QuorumRoundTrip > 0 {
-		t.Errorf("the links are %+v, and the round trip is %v", st.Links, st.QuorumRoundTrip)
-	}
-}

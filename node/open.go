@@ -32,9 +32,6 @@ import (
 // open restores a process from its store. This is the only place that chooses between the roles.
 func open(o Options) (engine, error) {
 	o.environment = o.environment.withClockOf(o.Transport).withDefaults()
-	if err := o.checkVersions(); err != nil {
-		return engine{}, err
-	}
 	if o.onDisk() {
 		o.DataDir = system.Anchor(o.DataDir)
 	}
@@ -66,7 +63,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	p := machine.Parts{
 		Set: cores.Set{
-			Self: self, Pins: protocol.NewStoreBindings(restored.Pins), SessionsOnly: o.sessionsOnly(), Seeds: o.Seeds, Version: o.environment.version,
+			Self: self, Pins: protocol.NewStoreBindings(restored.Pins), SessionsOnly: o.sessionsOnly(), Seeds: o.Seeds,
 		},
 		Round:            restored.Round,
 		RestoredFounding: founding.Stored{Vote: vote, Lost: unreadable != nil},
@@ -89,25 +86,18 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if p.List, err = c.restoreList(restored, p.Chunks); err != nil {
 		return nil, err
 	}
-	if err := checkStoredVersion(p.Version, p.List, restored.Learned); err != nil {
-		return nil, err
-	}
 	seed := o.environment.random()
 	p.Learner = learner.New(c.learnerConfig(self, p.Pins, seed), restored.Applied, nil)
 	if o.Self.Role != protocol.RoleLearner {
-		p.Features = features.NewTable(o.Self, o.report(), p.List, c.store.Features())
-		if p.Version.Has(version.Sightings) {
-			p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
-		}
+		p.Features = features.NewTable(o.Self, version.Report{Runs: version.Latest, Machine: o.Images}, p.List, c.store.Features())
+		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), restored.Acceptor())
 		if err != nil {
 			return nil, err
 		}
-		if p.Sightings != nil {
-			p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
-		}
+		p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
 	}
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), restored.Proposer(), p.List)
@@ -121,9 +111,9 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		}, p.List)
 	}
 	if c.reliable() {
-		p.LinkTable = &links.Table{Config: c.linksConfig(&p, seed)}
+		p.LinkTable = &links.Table{Config: c.linksConfig(seed)}
 	}
-	if self.Role == protocol.RoleProposer && p.Version.Has(version.Links) {
+	if self.Role == protocol.RoleProposer {
 		p.PolicyConfig.Pings = &policy.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
 	m := machine.New(p)
@@ -187,14 +177,11 @@ func (c *core) acceptWindow() int {
 	return c.o.Transport.Window()
 }
 
-func (c *core) linksConfig(p *machine.Parts, life uint64) links.Config {
+func (c *core) linksConfig(life uint64) links.Config {
 	return links.Config{
 		Life:      life,
 		BodyBytes: c.sizes.Body,
 		Sent:      func(id protocol.NodeID) uint64 { return c.out.SentTo(id) }, // the outbox does not exist yet
-		Reports: func(id protocol.NodeID) bool {
-			return p.Version.Has(version.Links) && !p.Features.Lacks(id, version.Links)
-		},
 	}
 }
 
@@ -240,10 +227,6 @@ func (c *core) progressConfig(self protocol.Sender, p *machine.Parts, life uint6
 		Current: func() protocol.Progress {
 			end := c.store.Covered()
 			return protocol.Progress{Round: p.Acceptor.Promised().Round, Segment: end.Segment, Offset: uint64(end.Offset)}
-		},
-		Witness: func() protocol.NodeID {
-			members := c.machine.List.Members()
-			return members.Witness()
 		},
 	}
 }

@@ -114,11 +114,6 @@ type Options struct {
 	// folder. If it is nil, the operating system is asked.
 	FreeBytes func(dir string) (int64, error)
 
-	// HoldVersion makes a list server or acceptor keep its cluster from using the features of later versions, so that
-	// all members can go back to a release of this version (docs/reference/upgrade.md). Requests that need such a feature
-	// fail with ErrUnsupported. It cannot lower Status.ClusterVersion. 0 means no hold.
-	HoldVersion int
-
 	// Load, if not nil, is a client that runs in the proposer's process.
 	Load *Load
 

@@ -8,7 +8,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -36,9 +35,6 @@ type Env struct {
 	Now    func() protocol.Time
 	Random func() uint64
 	Watch  Watch
-	// Version limits the process to the features of an earlier version (docs/reference/upgrade.md); 0 means the latest. The process
-	// reports that version, drops the messages of later ones, and refuses a store that needs one with storage.ErrForeign.
-	Version int
 }
 
 // errAbandoned is returned by the methods of an abandoned process.
@@ -65,7 +61,7 @@ func OpenObserver(o Options, env Env) (*Process, error) {
 func (p *Process) environment(env Env) environment {
 	now := func() protocol.Time { return env.Now() - p.begun }
 	date := func() time.Time { return time.Unix(0, int64(now())) }
-	return environment{now: now, date: date, random: env.Random, scheduler: stepScheduler{}, watch: env.Watch, version: version.Number(env.Version)}
+	return environment{now: now, date: date, random: env.Random, scheduler: stepScheduler{}, watch: env.Watch}
 }
 
 func (p *Process) open(o Options) error {

@@ -154,8 +154,8 @@ func (p *Process) SetRetention(policy protocol.Retention) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitRetain(protocol.Retain{Policy: &policy}) })
 }
 
-// RequireFeatures is Server.RequireFeatures.
-func (p *Process) RequireFeatures() *Call { return p.call(p.calls.submitEnableNotes) }
+// EnableNotes is Server.EnableNotes.
+func (p *Process) EnableNotes() *Call { return p.call(p.calls.submitEnableNotes) }
 
 func (p *Process) change(w membership.Plan) *Call {
 	return p.call(func() *frontend.Call { return p.calls.submitChange(membership.Request{Plan: w}) })

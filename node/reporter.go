@@ -24,8 +24,6 @@ type reporter struct {
 	epoch      uint64 // of the members
 	maxBytes   uint64 // of the retention policy
 	ballots    uint64 // candidacies when a leader was last known, or at the last warning
-	cluster    version.Number
-	tooOld     []MemberVersion
 }
 
 // periodic paces the checks whose results are only logged.
@@ -51,7 +49,6 @@ func (r *reporter) start(now protocol.Time) {
 	o.Log.Info("started", r.in.WithNetwork(
 		"role", o.Self.Role.String(), "id", o.Self.ID, "cluster", o.Cluster.String(), "acceptors", o.Quorum.Size(), "store", r.store.Identity().Store.String(),
 		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())...)
-	r.logClusterVersion()
 	if o.Probe != nil {
 		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(now))
 	}
@@ -61,6 +58,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	r.notifyMembers()
 	r.notifyLeader()
 	r.logOversizedPolicy()
+	r.logRefused()
 	r.observeLag(now)
 	if recovering := r.machine.Recovery.Active(); recovering != r.recovering {
 		r.recovering = recovering
@@ -73,8 +71,6 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 		r.logIntegrity(now)
 		r.in.Diagnose(r.o.Log)
 		r.logElections()
-		r.logClusterVersion()
-		r.logOldMembers()
 		if r.o.Log.IsDebug() {
 			r.o.Log.Debug("counters", r.counters()...)
 		}
@@ -172,22 +168,6 @@ func (r *reporter) logIntegrity(now protocol.Time) {
 	r.problem = i.Problem
 }
 
-// logClusterVersion logs a hold at the start, and each rise of the cluster's version.
-func (r *reporter) logClusterVersion() {
-	before := r.cluster
-	r.cluster = r.machine.ClusterVersion()
-	switch hold := r.o.report().Hold; {
-	case r.cluster == before:
-	case hold != 0 && hold < r.cluster:
-		r.o.Log.Warn("the cluster is already past the version of the hold", "hold", hold, "cluster_version", r.cluster,
-			"remedy", "do not downgrade a member below the cluster's version")
-	case before != 0:
-		r.o.Log.Info("the cluster's version has risen", "cluster_version", r.cluster)
-	case hold != 0:
-		r.o.Log.Info("holding the cluster's version", "hold", hold, "cluster_version", r.cluster)
-	}
-}
-
 // logOversizedPolicy warns once of each limit of bytes that this process's volume cannot hold.
 func (r *reporter) logOversizedPolicy() {
 	limit := r.machine.List.Front().Policy.MaxBytes
@@ -201,22 +181,11 @@ func (r *reporter) logOversizedPolicy() {
 	}
 }
 
-// logOldMembers warns once of each member whose version has fallen below the cluster's.
-func (r *reporter) logOldMembers() {
-	if !r.machine.TracksFeatures() {
-		return
+// logRefused logs each process that has turned out to be too old.
+func (r *reporter) logRefused() {
+	for _, p := range r.machine.Features.TakeRefused() {
+		r.o.Log.Error("refused a process of release 0.3 or earlier", "role", p.Role.String(), "id", p.ID, "remedy", version.Remedy)
 	}
-	members := r.machine.List.Members()
-	required := r.machine.VotedVersion()
-	all := memberVersions(toMembers(&members), r.machine.Features.Reports(), required)
-	tooOld := slices.DeleteFunc(all, func(m MemberVersion) bool { return !m.TooOld })
-	for _, m := range tooOld {
-		if !slices.Contains(r.tooOld, m) {
-			r.o.Log.Warn("a member runs an earlier release, and cannot catch up", "member", m.ID, "version", m.Version,
-				"cluster_version", required, "remedy", "upgrade the member")
-		}
-	}
-	r.tooOld = tooOld
 }
 
 // logElections warns if this process was a candidate repeatedly, and still knows no leader.

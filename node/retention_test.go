@@ -195,48 +195,6 @@ func TestAServerCatchesUpWhileThePolicyTrims(t *testing.T) {
 	}
 }
 
-func TestAnEarlierReleaseThatJoinsATrimmedListGetsNoVote(t *testing.T) {
-	w := newManualCluster(t, 1, 3)
-	leader, _ := w.led(3)
-	must(t, w.await(leader.process.TrimList(1)))
-	must(t, w.await(leader.process.AddMember("server4:1")))
-	joiner := w.host(protocol.RoleServer, 4).start()
-	table := joiner.process.loop.machine.Features
-	joiner.process.loop.machine.Features = nil // so it answers as an earlier release does
-	votes := func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) }
-	if w.pass(5 * time.Second); votes() || joiner.process.Applied() == 0 {
-		t.Fatalf("votes: %v, applied: %s", votes(), joiner.process.Applied())
-	}
-	joiner.process.loop.machine.Features = table
-	w.until("the upgraded server votes", votes)
-}
-
-func TestAMemberThatIsDowngradedWhileItMissesTheFirstTrimNeitherAppliesNorLeads(t *testing.T) {
-	w := newManualCluster(t, 1, 3)
-	leader, others := w.led(3)
-	leader.process.loop.machine.AskFeatures(w.now)
-	w.pass(time.Second)
-	old, other := others[0], others[1]
-	old.crash()
-	for _, h := range []*manualHost{leader, other} {
-		h.process.loop.machine.Disconnected(w.now, old.peer.ID)
-	}
-	before := leader.process.Applied()
-	must(t, w.await(leader.process.TrimList(1)))
-	w.pass(2 * time.Second)
-	old.wire.in = nil
-	table := old.start().process.loop.machine.Features
-	old.process.loop.machine.Features = nil // so it answers as an earlier release does
-	w.pass(2 * time.Second)
-	leader.crash()
-	w.until("a server leads", func() bool { return other.process.Leads() || old.process.Leads() })
-	if w.pass(2 * time.Second); old.process.Leads() || old.process.Applied() > before {
-		t.Fatalf("it leads: %v; it has applied %s, and the trim is after %s", old.process.Leads(), old.process.Applied(), before)
-	}
-	old.process.loop.machine.Features = table
-	w.until("the upgraded server catches up", func() bool { return old.process.Applied() == other.process.Applied() })
-}
-
 func TestAMemberWithAStateMachineCatchesUpFromMembersWithout(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	leader, others := w.led(3)
@@ -251,21 +209,6 @@ func TestAMemberWithAStateMachineCatchesUpFromMembersWithout(t *testing.T) {
 	w.pass(2 * time.Second)
 	away.startWith(func(o *Options, _ *Env) { o.Images = true })
 	w.until("it has caught up", func() bool { return away.process.Applied() == leader.process.Applied() })
-}
-
-func TestATrimOfTheRolesNamesALeaderOfAnEarlierRelease(t *testing.T) {
-	w := newManualCluster(t, 1, 1)
-	w.host(protocol.RoleAcceptor, 1).start()
-	proposer, observer := w.host(protocol.RoleProposer, 7).start(), w.host(protocol.RoleLearner, 99)
-	observer.tune = func(o *Options, _ *Env) { o.observes = true }
-	policy := protocol.Retention{MaxEntries: 5}
-	table := proposer.process.loop.machine.Features
-	proposer.process.loop.machine.Features = nil
-	if err := w.await(observer.start().process.SetRetention(policy)); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "upgrade proposer 7") {
-		t.Errorf("with an earlier release: %v", err)
-	}
-	proposer.process.loop.machine.Features = table
-	must(t, w.await(observer.process.SetRetention(policy)))
 }
 
 func TestANewLearnerPrintsNoValueThatAPolicyHasTrimmed(t *testing.T) {

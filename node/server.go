@@ -306,13 +306,13 @@ func (s *Server) Begin(payload []byte) Pending {
 	return pending
 }
 
-// TryPart is Begin for a part (package internal/core/large) whose result is not needed.
+// TryPart is Begin for a part (package internal/core/large) whose result is not needed. It returns an error if it refuses the part at once.
 // These parts have a limit of their own, so that an overload by other payloads does not drop them.
-func (s *Server) TryPart(part []byte) {
+func (s *Server) TryPart(part []byte) error {
 	c, _ := s.proposals.Begin(part, s.ended)
 	c.Parts = true
 	s.unawaited.TryAdmit(c)
-	s.calls.submitCall(c)
+	return s.trySubmit(c)
 }
 
 // BeginContext is like Begin, but waits, until ctx ends, while too many payloads are pending, and
@@ -333,12 +333,20 @@ func (s *Server) beginContext(ctx context.Context, payload []byte, part bool) (P
 		return Pending{}, err
 	}
 	c.Parts = part
-	if err = s.calls.published.refuses(); err == nil {
+	if err := s.trySubmit(c); err != nil {
+		return Pending{}, err
+	}
+	return pending, nil
+}
+
+// trySubmit passes an append to the event loop, or refuses it and returns the reason.
+func (s *Server) trySubmit(c *frontend.Call) error {
+	err := s.calls.published.refuses()
+	if err == nil {
 		err = s.calls.mailbox.submit(request{append: c}, c.Size())
 	}
 	if err != nil {
 		c.Refuse(err)
-		return Pending{}, err
 	}
-	return pending, nil
+	return err
 }

@@ -29,9 +29,8 @@ func (s *Server) SetRetention(ctx context.Context, policy protocol.Retention) er
 	return err
 }
 
-// RequireFeatures returns when the list may have the engine's notes, which raises the cluster to version 2. The error is
-// ErrUnsupported while a member runs version 1, or holds the cluster there. It is for the list of a state machine.
-func (s *Server) RequireFeatures(ctx context.Context) error {
+// EnableNotes returns when the list may have the engine's notes. It is for the list of a state machine.
+func (s *Server) EnableNotes(ctx context.Context) error {
 	if notes.Enabled(s.View().Front()) {
 		return nil
 	}

@@ -101,7 +101,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 	if err := t.attempt.Unfulfilled("leader", uint64(ballot.Round)); err != nil {
 		return err
 	}
-	// The leader checks the successor, too, unless it runs an earlier version. But it gives no reason.
+	// The leader checks the successor, too, but gives no reason.
 	t.obstacle = leastObstacle(now, m, successors)
 	if !errors.Is(t.obstacle, policy.ErrSilent) {
 		t.heardAt = time.Now()

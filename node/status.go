@@ -53,9 +53,7 @@ func (c *core) status(now protocol.Time) Status {
 	members := m.List.Members()
 	st.setMembers(&members)
 	st.Removed = m.Removed()
-	required := m.VotedVersion()
-	st.ClusterVersion = int(required)
-	st.Versions = memberVersions(st.Members, m.Features.Reports(), required)
+	st.setVersions(m.Features.Reports())
 	for _, first := range members.First {
 		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
 	}
@@ -77,11 +75,8 @@ func (st *Status) setMembers(members *list.Members) {
 
 // links returns Status.Links of a list server.
 func (c *core) links(now protocol.Time) (all []Link) {
-	table := c.machine.Links
-	for _, l := range table.All() {
-		if table.Measures(l) {
-			all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
-		}
+	for _, l := range c.machine.Links.All() {
+		all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
 	}
 	return all
 }

@@ -16,11 +16,11 @@ import (
 // the leader and all members have answered, or else when ctx is done, which is not an error. It sets these fields:
 //
 //   - Leader: the proposer that a majority has confirmed, or 0;
-//   - Full: as a leader of release 0.6 or later reports it;
+//   - Full: as the leader reports it;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
-//   - Conditions: of these acceptors; empty for those before release 0.5;
-//   - Members, Changing and ClusterVersion: from the list of the most advanced of them. Members is nil if it could not be read in time;
-//   - Versions: of the members that have answered.
+//   - Conditions: of these acceptors;
+//   - Members and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time;
+//   - ClusterVersion, and Versions of the members that have answered.
 //
 // It uses the options Cluster, Quorum, Log, Seeds (further acceptors to ask), Self (a client with an id that no other
 // survey has) and Transport, which it does not close. With multicast, the transport must have joined the groups of
@@ -39,9 +39,7 @@ func Survey(ctx context.Context, o Options) (Status, error) {
 	if members, known := s.Members(); known {
 		status.Members = toMembers(&members)
 		status.Changing = members.Changing()
-		cluster, reports := s.Versions()
-		status.ClusterVersion = int(cluster)
-		status.Versions = memberVersions(status.Members, reports, cluster)
+		status.setVersions(s.Versions())
 	}
 	return status, s.Err()
 }

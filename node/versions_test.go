@@ -13,8 +13,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/core/version"
+	"paxos/node/internal/features"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // startWith starts the host with other options. If it runs, it is stopped first.
@@ -27,152 +28,135 @@ func (h *manualHost) startWith(tune func(*Options, *Env)) *manualHost {
 	return h
 }
 
-func asVersion(n int) func(*Options, *Env) { return func(_ *Options, env *Env) { env.Version = n } }
-func heldAt(n int) func(*Options, *Env)    { return func(o *Options, _ *Env) { o.HoldVersion = n } }
-func asLatest(*Options, *Env)              {}
+// startAs starts the host with a process that reports another version.
+func (h *manualHost) startAs(runs version.Number) *manualHost {
+	m := h.startWith(asLatest).process.loop.machine
+	*m.Features = *features.NewTable(h.peer, version.Report{Runs: runs}, m.List, nil)
+	return h
+}
+
+func asLatest(*Options, *Env) {}
 
 func (h *manualHost) currentStatus() Status { return h.process.loop.status(h.process.loop.now()) }
 
-func TestOneHoldKeepsTheWayBackOpen(t *testing.T) {
-	w := newManualCluster(t, 1, 3)
-	w.quiet = true
-	first := w.host(protocol.RoleServer, 1).start()
-	w.host(protocol.RoleServer, 2).start()
-	holder := w.host(protocol.RoleServer, 3).startWith(heldAt(1))
-	must(t, w.await(first.process.Append(payloads("a", "b"))))
-	refused := func() {
-		t.Helper()
-		p := first.process
-		for i, c := range []*Call{
-			p.AppendAtomic(Atomic{IfLength: new(uint64(99))}, payloads("c")),
-			p.TrimList(1),
-			p.SetRetention(protocol.Retention{MaxEntries: 1}),
-			p.RequireFeatures(),
-		} {
-			if err := w.await(c); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "restart member 3 (server3:1) without --hold-version") {
-				t.Errorf("request %d: %v", i, err)
-			}
-		}
-	}
-	refused()
-	holder.crash()
-	refused()
-	want := []MemberVersion{{ID: 1, Version: 3}, {ID: 2, Version: 3}, {ID: 3, Version: 3, Hold: 1}}
-	if st := first.currentStatus(); st.ClusterVersion != 1 || !slices.Equal(st.Versions, want) {
-		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
-	}
-
-	for _, tune := range []func(*Options, *Env){asVersion(1), asLatest} {
-		for _, h := range slices.Backward(w.hosts) {
-			must(t, w.await(h.startWith(tune).process.Append(payloads("d"))))
-		}
-	}
-	must(t, w.await(first.process.TrimList(1)))
-	must(t, first.process.Stop())
-	first.tune = asVersion(1)
-	if err := first.open(); !errors.Is(err, storage.ErrForeign) {
-		t.Errorf("version 1 opens a trimmed list: %v", err)
-	}
+func logTo(log *strings.Builder) func(*Options, *Env) {
+	return func(o *Options, _ *Env) { o.Log = hclog.New(&hclog.LoggerOptions{Output: log}) }
 }
 
-func TestAHoldPermitsTheFeaturesOfItsVersion(t *testing.T) {
-	w := newManualCluster(t, 1, 1)
-	h := w.host(protocol.RoleServer, 1).startWith(heldAt(2))
-	must(t, w.await(h.process.AppendAtomic(Atomic{}, payloads("a"))))
-
-	var log strings.Builder
-	h.startWith(func(o *Options, _ *Env) {
-		o.HoldVersion = 1
-		o.Log = hclog.New(&hclog.LoggerOptions{Output: &log})
-	})
-	if !strings.Contains(log.String(), "already past the version of the hold: hold=1 cluster_version=2") {
-		t.Errorf("a hold that comes too late is not reported:\n%s", &log)
-	}
-}
-
-func TestAnAcceptorHoldsTheRoles(t *testing.T) {
-	w := newManualCluster(t, 1, 1)
-	w.host(protocol.RoleAcceptor, 1).startWith(heldAt(1))
-	w.host(protocol.RoleProposer, 1).start()
-	observer := w.host(protocol.RoleLearner, 99).startWith(func(o *Options, _ *Env) { o.observes = true })
-	if err := w.await(observer.process.SetRetention(protocol.Retention{MaxEntries: 5})); !errors.Is(err, ErrUnsupported) {
-		t.Errorf("a policy: %v", err)
-	}
-}
-
-func TestAnUnknownVersionIsRefused(t *testing.T) {
-	for _, tune := range []func(*Options, *Env){heldAt(-1), heldAt(99), asVersion(99)} {
-		h := newManualCluster(t, 1, 1).host(protocol.RoleServer, 1)
-		h.tune = tune
-		if err := h.open(); err == nil || !strings.Contains(err.Error(), "unknown version") {
-			t.Errorf("open: %v", err)
-		}
-	}
-}
-
-func TestAMemberThatIsTooOldIsNamed(t *testing.T) {
+func TestAnAcceptorThatIsTooOldVotesButCannotCatchUp(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	w.quiet = true
 	var log strings.Builder
-	first := w.host(protocol.RoleServer, 1).startWith(func(o *Options, _ *Env) { o.Log = hclog.New(&hclog.LoggerOptions{Output: &log}) })
-	w.host(protocol.RoleServer, 2).start()
-	old := w.host(protocol.RoleServer, 3).start()
-	w.pass(3 * time.Second)
+	first := w.host(protocol.RoleAcceptor, 1).startWith(logTo(&log))
+	second := w.host(protocol.RoleAcceptor, 2).start()
+	old := w.host(protocol.RoleAcceptor, 3).start()
+	proposer := w.host(protocol.RoleProposer, 1).start()
+	w.until("the proposer leads", proposer.process.Leads)
+	w.pass(time.Second)
 	old.crash()
-	must(t, w.await(first.process.AppendAtomic(Atomic{}, payloads("a"))))
-	old.startWith(asVersion(1))
+	w.client(1, numbered("missed", 3))
+	w.until("the values are decided", func() bool { return first.process.List().Length() == 3 })
+	w.pass(time.Second)
+
+	old.startAs(version.Oldest - 1)
 	w.pass(30 * time.Second)
-	if st := first.currentStatus(); st.ClusterVersion != 2 || st.Versions[2] != (MemberVersion{ID: 3, Version: 1, TooOld: true}) {
+	if length := old.process.List().Length(); length != 0 {
+		t.Errorf("it has caught up to %d values", length)
+	}
+	if st := first.currentStatus(); st.ClusterVersion != 3 || st.Versions[2] != (MemberVersion{ID: 3, Version: 2, TooOld: true}) {
 		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
 	}
-	if strings.Count(log.String(), "cannot catch up: member=3 version=1 cluster_version=2") != 1 {
-		t.Errorf("want one warning:\n%s", &log)
+	if strings.Count(log.String(), `0.3 or earlier: role=acceptor id=3 remedy="`+version.Remedy) != 1 {
+		t.Errorf("want one error:\n%s", &log)
 	}
-	old.startWith(asVersion(2))
-	w.until("it has caught up", func() bool { return old.process.List().Length() == 1 && !first.currentStatus().Versions[2].TooOld })
-}
 
-// Version 1 would take the trim from a Promise, get it chosen, and skip it.
-func TestAnOpenVoteCountsForTheVersionOfTheCluster(t *testing.T) {
-	w := newManualCluster(t, 1, 3)
-	w.quiet = true
-	leader, _ := w.led(3)
-	leader.process.SetRetention(protocol.Retention{MaxEntries: 1})
-	w.until("the policy is proposed", func() bool { return len(leader.process.loop.machine.Acceptor.VotesAbove(leader.process.Applied())) > 0 })
-	others := slices.DeleteFunc(slices.Clone(w.hosts), func(h *manualHost) bool { return h == leader })
-	for _, h := range others {
-		h.crash()
-	}
-	w.pass(2 * time.Second)
-	if st := leader.currentStatus(); st.ClusterVersion != 2 {
-		t.Errorf("cluster version %d", st.ClusterVersion)
-	}
-	m := leader.process.loop.machine
-	ballot := protocol.Ballot{Round: 1000, Proposer: others[0].peer.ID, Incarnation: 1}
-	m.Disconnected(w.now, ballot.Proposer) // it may come back with any version
-	m.Step(w.now, protocol.Sender{Peer: others[0].peer, Store: m.Pins.Store(ballot.Proposer)}, &protocol.Prepare{Ballot: ballot, From: 1})
-	if m.Promised() == ballot {
-		t.Error("a candidate of an unknown version gets the vote")
+	second.crash()
+	w.client(2, numbered("needs its vote", 1))
+	w.until("the value is decided", func() bool { return first.process.List().Length() == 4 })
+
+	old.startWith(asLatest)
+	w.until("it has caught up after its upgrade", func() bool { return old.process.List().Length() == 4 })
+	if versions := first.currentStatus().Versions; versions[2].TooOld {
+		t.Errorf("members %+v", versions)
 	}
 }
 
-func TestAWitnessThatWentBackToVersion1StillHelpsToElect(t *testing.T) {
+func TestAProposerThatIsTooOldDoesNotLead(t *testing.T) {
 	w := newManualCluster(t, 1, 1)
 	w.quiet = true
-	server := w.servers(1)[0]
-	must(t, w.await(server.process.AddMemberAs("witness:1", protocol.KindWitness)))
-	witnessOf := func(version int) func(*Options, *Env) {
-		return func(o *Options, env *Env) {
-			o.Witness = true
-			env.Version = version
+	var log strings.Builder
+	w.host(protocol.RoleAcceptor, 1).startWith(logTo(&log))
+	old := w.host(protocol.RoleProposer, 7).startAs(version.Oldest - 1)
+	w.pass(5 * time.Second) // it may win the election that began before its report
+	old.startAs(version.Oldest - 1)
+	if w.pass(5 * time.Second); old.process.Leads() || !strings.Contains(log.String(), "0.3 or earlier: role=proposer id=7") {
+		t.Errorf("it leads: %v; the log:\n%s", old.process.Leads(), &log)
+	}
+	w.until("it leads after its upgrade", old.startWith(asLatest).process.Leads)
+}
+
+func TestAServerThatIsTooOldGetsNoVote(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	must(t, w.await(leader.process.AddMember("server4:1")))
+	joiner := w.host(protocol.RoleServer, 4).startAs(version.Oldest - 1)
+	votes := func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) }
+	if w.pass(10 * time.Second); votes() {
+		t.Fatal("it votes")
+	}
+	joiner.startWith(asLatest)
+	w.until("the upgraded server votes", votes)
+}
+
+func TestAServerWithAStateMachineGetsNoVoteInATrimmedList(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	leader, _ := w.led(3)
+	must(t, w.await(leader.process.TrimList(1)))
+	must(t, w.await(leader.process.AddMember("server4:1")))
+	m := w.host(protocol.RoleServer, 4).start().process.loop.machine
+	*m.Features = *features.NewTable(m.Self.Peer, version.Report{Runs: version.Latest, Machine: true}, m.List, nil)
+	if w.pass(10 * time.Second); protocol.HasMember(leader.process.Members().Voters, 4) || m.List.Applied() == 0 {
+		t.Errorf("the voters are %v, and it has applied %s", leader.process.Members().Voters, m.List.Applied())
+	}
+}
+
+func TestAFounderThatHasNeverRunHoldsUpTrimsAndBatchesButNoNotes(t *testing.T) {
+	w := newManualCluster(t, 1, 3)
+	w.quiet = true
+	p := w.host(protocol.RoleServer, 1).start().process
+	w.host(protocol.RoleServer, 2).start()
+	must(t, w.await(p.Append(payloads("a", "b"))))
+	must(t, w.await(p.EnableNotes()))
+	for i, c := range []*Call{p.AppendAtomic(Atomic{}, payloads("c")), p.TrimList(1), p.SetRetention(protocol.Retention{MaxEntries: 1})} {
+		if err := w.await(c); !errors.Is(err, ErrUnsupported) || !strings.Contains(err.Error(), "member 3 (server3:1) has never reported") {
+			t.Errorf("request %d: %v", i, err)
 		}
 	}
-	witness := w.host(protocol.RoleServer, 2).startWith(witnessOf(3))
-	w.until("the witness votes", func() bool { return len(server.process.Members().Voters) == 2 })
-	w.pass(2 * time.Second)
-	witness.startWith(witnessOf(1))
-	must(t, w.await(server.startWith(asLatest).process.Append(payloads("a"))))
-	if versions := server.currentStatus().Versions; versions[1].Version != 1 {
-		t.Errorf("versions %+v", versions)
+	if st := w.hosts[0].currentStatus(); st.ClusterVersion != 3 || !slices.Equal(st.Versions, []MemberVersion{{ID: 1, Version: 3}, {ID: 2, Version: 3}}) {
+		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
+	}
+	w.host(protocol.RoleServer, 3).start()
+	must(t, w.await(p.TrimList(1)))
+}
+
+func TestANewServerReplaysOnlyAListThatHasHadNothingButAppends(t *testing.T) {
+	for name, c := range map[string]struct {
+		use     func(*Process) *Call
+		replays bool
+	}{
+		"an append": {use: func(p *Process) *Call { return p.Append(payloads("a")) }, replays: true},
+		"a trim":    {use: func(p *Process) *Call { return p.TrimList(1) }},
+		"a batch":   {use: func(p *Process) *Call { return p.AppendAtomic(Atomic{}, payloads("a", "b")) }},
+		"a note":    {use: (*Process).EnableNotes},
+	} {
+		w := newManualCluster(t, 1, 3)
+		leader, _ := w.led(3)
+		must(t, w.await(c.use(leader.process)))
+		must(t, w.await(leader.process.AddMember("server4:1")))
+		joiner := w.host(protocol.RoleServer, 4).start()
+		w.until("it votes", func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) })
+		if installed := joiner.process.loop.meter.Installed; (installed == 0) != c.replays {
+			t.Errorf("after %s, it has installed %d checkpoints", name, installed)
+		}
 	}
 }

@@ -23,7 +23,7 @@ func TestEveryActionWorks(t *testing.T) {
 		{Do: "crash", Server: 3}, {Do: "restart", Server: 3}, {Do: "power", Server: 2}, {Do: "restart", Server: 2},
 		{Do: "pause", Server: 3}, {Do: "resume", Server: 3},
 		{Do: "slowdisk", Server: 1, Factor: 20}, {Do: "slowlink", From: 1, To: 3, Factor: 20},
-		{Do: "campaign", Server: 1}, {Do: "submit", Server: 2, Value: "b"},
+		{Do: "campaign", Server: 4}, {Do: "submit", Server: 2, Value: "b"},
 		{Do: "add"}, {Do: "remove", Server: 2}, {Do: "submit", Server: 3, Value: "c"},
 	} {
 		frames, err := p.Act(a)

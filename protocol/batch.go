@@ -71,7 +71,7 @@ func (r *reader) runInBatch() Run {
 	return run
 }
 
-// A Submit has the batch behind its run. Earlier releases drop it as malformed.
+// A Submit has the batch behind its run.
 
 func (m *Submit) appendBody(b []byte) []byte {
 	if b = appendRun(b, m.Run); m.Run.Atomic() {

@@ -119,9 +119,7 @@
 //
 // # Control messages
 //
-// Fifteen further messages have no type of their own. A process drops a type that it does not know,
-// and would then look as if it were down. So each of these travels as an older message with a
-// field that marks it, and earlier releases react to that message in a suitable way:
+// Fifteen further messages have no type of their own. Each travels as another message, with a field that marks it:
 //
 //	message            travels as                       purpose
 //	VersionQuestion    Fetch of chunk 2^60+1            asks which version a process runs

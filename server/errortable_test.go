@@ -64,12 +64,13 @@ func refusedByEngine(r badRequest) func(*testing.T) (*testServer, badRequest) {
 	return func(t *testing.T) (*testServer, badRequest) { return soleServer(t, clusterOptions{}), r }
 }
 
-// refusedByHold returns the preparation for a request that needs a later version than the first.
-func refusedByHold(line, body string) func(*testing.T) (*testServer, badRequest) {
+// refusedByCheck returns the preparation for a request that all members must permit, while one has never run.
+func refusedByCheck(line, body string) func(*testing.T) (*testServer, badRequest) {
 	return func(t *testing.T) (*testServer, badRequest) {
-		f := soleServer(t, clusterOptions{engine: engine.Options{HoldVersion: 1}})
+		f := soleServer(t, clusterOptions{})
 		f.post("/v1/list", `{"value": 0}`) // a trim that drops nothing always succeeds
-		return f, badRequest{line: line, body: body, mentions: "hold"}
+		f.post("/v1/members", `{"add": "127.0.0.1:1"}`)
+		return f, badRequest{line: line, body: body, mentions: "has never reported its version"}
 	}
 }
 
@@ -98,9 +99,9 @@ var provocations = []provocation{
 	{"conflict", "members", refusedByEngine(badRequest{line: "POST /v1/members", body: `{"remove": 1}`})},
 	{"conflict", "leader", refusedByEngine(badRequest{line: "POST /v1/leader", body: `{"to": 9}`})},
 	{"conflict", "beyond the end", refusedByEngine(badRequest{line: "POST /v1/trim", body: `{"before": 1}`})},
-	{"conflict", "before a trim", refusedByHold("POST /v1/trim", `{"before": 1}`)},
-	{"conflict", "policy", refusedByHold("POST /v1/retention", `{"max_entries": 1}`)},
-	{"conflict", "atomic append", refusedByHold("POST /v1/list", `{"values": [1, 2], "atomic": true}`)},
+	{"conflict", "first trim", refusedByCheck("POST /v1/trim", `{"before": 1}`)},
+	{"conflict", "policy", refusedByCheck("POST /v1/retention", `{"max_entries": 1}`)},
+	{"conflict", "atomic append", refusedByCheck("POST /v1/list", `{"values": [1, 2], "atomic": true}`)},
 	{"other_cluster", "another cluster", refusedBy(Options{}, badRequest{line: "GET /v1/list", headers: []string{"Paxos-Cluster: 0123456789abcdef"}})},
 	{"session_expired", "does not know the session", refusedByEngine(appending(`{"client": 99, "seq": 1, "value": 1}`))},
 	{"forgotten", "long ago", func(t *testing.T) (*testServer, badRequest) {

@@ -38,9 +38,9 @@ func breakCopy(w *world, f *Fault, _ *rand.Rand, h *host) func() {
 	return w.endOldCopy
 }
 
-// copyable selects voters that need a peer for a quorum. A voter waits only briefly for the sighting of a witness.
+// copyable selects voters that need a peer for a quorum.
 func copyable(h *host) bool {
-	return h.voter() && replaceable(h) && !h.w.plan.kinds && len(h.w.founders) != 1
+	return h.voter() && replaceable(h) && len(h.w.founders) != 1
 }
 
 // allSawMore reports whether all other voters and proposers run, and have seen a voter's store after a snapshot.

@@ -14,9 +14,9 @@ func TestTheSeedsPickEveryValidPairOfFeatures(t *testing.T) {
 		}
 	}
 	valid := slices.Concat(
-		pairsOf([]string{"roles", "trims", "storage", "versions"}),
-		pairsOf([]string{"servers", "watched", "kinds", "hosts", "storage", "versions", "values", "batches", "trims"}),
-		pairsOf([]string{"images", "watched", "kinds", "hosts", "storage", "versions", "notes"}))
+		pairsOf([]string{"roles", "trims", "storage"}),
+		pairsOf([]string{"servers", "watched", "kinds", "hosts", "storage", "values", "batches", "trims"}),
+		pairsOf([]string{"images", "watched", "kinds", "hosts", "storage", "notes"}))
 	for _, pair := range valid {
 		if !seen[pair] {
 			t.Errorf("no seed picks %q", pair)

@@ -61,7 +61,7 @@ func (c *serversClient) appendNote(h *host) {
 	w := c.l.w
 	c.doing = "appends a note"
 	if !notes.Enabled(h.process.List().Front()) {
-		c.ask(h, h.process.RequireFeatures(), c.proceed)
+		c.ask(h, h.process.EnableNotes(), c.proceed)
 		return
 	}
 	switch choice := c.rng.IntN(8); {

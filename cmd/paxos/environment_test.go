@@ -13,9 +13,10 @@ import (
 
 func TestAWrongVariableIsAUsageError(t *testing.T) {
 	for name, value := range map[string]string{
-		"PAXOS_PORT": "tcp://10.0.0.1:5000", // Kubernetes sets it for a Service called paxos
-		"PAXOS_INIT": "true",
-		"PAXOS_JOIN": "true",
+		"PAXOS_PORT":         "tcp://10.0.0.1:5000", // Kubernetes sets it for a Service called paxos
+		"PAXOS_INIT":         "true",
+		"PAXOS_JOIN":         "true",
+		"PAXOS_HOLD_VERSION": "2",
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv(name, value)

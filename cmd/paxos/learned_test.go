@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
 	"paxos/recovery"
@@ -77,20 +76,4 @@ func TestALearnersFileKeepsTrimmedValuesAcrossRestarts(t *testing.T) {
 	for _, wrong := range []string{t.TempDir(), filepath.Join(out, "below")} {
 		ends(t, cli.ExitUsage, "--out", "learner", "--id", "3", "--config", r.ConfigPath(), "--data-dir", t.TempDir(), "--out", wrong)
 	}
-}
-
-func TestAnEarlierReleaseStartsOnALogWithDecisions(t *testing.T) {
-	needs.LongRun(t)
-	t.Parallel()
-	release := buildRelease(t, releaseWithoutTrim)
-	s := serve(t, servers.Options{Count: 1})
-	s.says("[1]\n", "append", s.File(), "1")
-	contains(t, given(t, "", "inspect", "wal", s.DataDir(1)), "the own votes for instances")
-	s.Process(1).Kill()
-	spec := s.Spec(1)
-	spec.Binary = release
-	_, err := s.Set.Start(spec)
-	ok(t, err)
-	s.until("the downgraded server", func() bool { return s.Ready(s.ctx, 1) })
-	s.says("[1, 2]\n", "append", s.File(), "2")
 }

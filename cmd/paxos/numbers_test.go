@@ -32,7 +32,7 @@ func TestIntegerFlagsAreDecimalUnlessAPrefixNamesTheBase(t *testing.T) {
 	count := 0
 	eachFlag(func(name string, v pflag.Value) {
 		kind := strings.TrimRight(v.Type(), "0123456789")
-		if kind != "int" && kind != "uint" || strings.HasSuffix(name, "--hold-version") {
+		if kind != "int" && kind != "uint" {
 			return
 		}
 		count++

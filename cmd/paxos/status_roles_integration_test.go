@@ -77,7 +77,7 @@ func TestStatusShowsWhichRolesAreMissing(t *testing.T) {
 		r.start(protocol.RoleProposer, 1)
 		r.submit("a\n")
 		r.watchUntil(`^{"leader":1,"acceptors":\[{"id":1,"role":"voter","applied":[1-9]\d*,"condition":"ok"},.*,{"id":3,"role":"voter","error":"no answer"}\],"changing":false,"may_fail":0,`+
-			`"cluster_version":1,"versions":\[{"id":1,"version":3,"too_old":false},{"id":2,"version":3,"too_old":false}\]}$`, "--json")
+			`"cluster_version":3,"versions":\[{"id":1,"version":3,"too_old":false},{"id":2,"version":3,"too_old":false}\]}$`, "--json")
 		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2", "--cluster", "other")
 		r.statusIs(cli.ExitFailed, silence, "--timeout", "0.2", "--key-file", filepath.Join(r.Dir(), "other.key"))
 		second.Kill()

@@ -3,10 +3,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -21,12 +18,10 @@ import (
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
-	"paxos/storage"
-	"paxos/wal"
 )
 
-// releaseWithoutTrim is the last release that cannot trim.
-const releaseWithoutTrim = "48c2d5a3"
+// The commits of the releases that this one refuses.
+const release01, release02, release03 = "ce0071a", "48c2d5a3", "1e35144e"
 
 // thisProgram stands for the program of this source, in place of the path of a release.
 const thisProgram = ""
@@ -173,108 +168,4 @@ func TestARollingUpgradeFromTheLatestReleaseAndBackLosesNothing(t *testing.T) {
 		s.paxos("inspect", "verify", s.DataDir(i))
 	}
 	s.paxos("inspect", "diff", s.DataDir(1), s.DataDir(2), s.DataDir(3))
-}
-
-func TestARollingUpgradeTrimsOnlyAfterTheLastMember(t *testing.T) {
-	needs.LongRun(t)
-	t.Parallel()
-	s := serve(t, servers.Options{Binary: buildRelease(t, releaseWithoutTrim), Args: []string{"--checkpoint-bytes", "4096"}})
-	load, c := &steadyAppends{serving: s}, s.largeClient()
-	load.running.Go(func() { load.run(c) })
-	defer load.stop()
-	upgrade := func(i int) { load.restart(i, thisProgram) }
-	admin, err := listclient.New(listclient.Config{Servers: s.Addresses()[:1], Timeout: time.Minute})
-	ok(t, err)
-	defer admin.Close()
-	refused := func(member int) {
-		t.Helper()
-		_, err := admin.Trim(s.ctx, 100)
-		if !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), s.Address(member)) {
-			t.Fatalf("a trim before the upgrade of member %d: %v", member, err)
-		}
-	}
-
-	load.flows()
-	refused(1)
-	upgrade(1)
-	upgrade(2)
-	refused(3)
-	if _, err := admin.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), s.Address(3)) {
-		t.Fatalf("a conditional append before the last upgrade: %v", err)
-	}
-	ok(t, s.Process(3).Stop())
-	refused(3)
-	if err := admin.SetRetention(s.ctx, listclient.Retention{MaxEntries: 1}); !errors.Is(err, listclient.ErrConflict) {
-		t.Fatalf("a policy before the last upgrade: %v", err)
-	}
-	upgrade(3)
-
-	s.Process(2).Kill()
-	load.flows()
-	holds := func(server int, first uint64) {
-		t.Helper()
-		acked := load.acked.Load()
-		got := given(t, "", "export", s.Address(server), "--timeout", "180")
-		if !strings.HasPrefix(got, numbers(int(first), int(acked)-1)) {
-			t.Fatalf("server %d lacks some of the values %d to %d: it has %d, from %.20q", server, first, acked-1, strings.Count(got, "\n"), got)
-		}
-	}
-	holds(1, 0)
-	before := load.acked.Load() - 100
-	if first, err := admin.Trim(s.ctx, before); first != before || err != nil {
-		t.Fatalf("a trim while an upgraded member is down: %d, %v", first, err)
-	}
-	if _, err := admin.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConditionFailed) {
-		t.Fatalf("a conditional append while an upgraded member is down: %v", err)
-	}
-	upgrade(2)
-	load.stop()
-	for i := 1; i <= s.Count(); i++ {
-		holds(i, before)
-	}
-}
-
-func TestAClusterGoesBackToTheReleaseAtWhichItWasHeld(t *testing.T) {
-	needs.LongRun(t)
-	t.Parallel()
-	release := buildRelease(t, releaseWithoutTrim)
-	s := serve(t, servers.Options{Binary: release, Args: []string{"--checkpoint-bytes", "4096"}})
-	load := &steadyAppends{serving: s}
-	appender := s.largeClient()
-	load.running.Go(func() { load.run(appender) })
-	defer load.stop()
-
-	load.flows()
-	load.restartAll(thisProgram, "--hold-version", "1")
-	c := s.largeClient()
-	if _, err := c.AppendIf(s.ctx, 0, value.Int(0)); !errors.Is(err, listclient.ErrConflict) || !strings.Contains(err.Error(), "without --hold-version") {
-		t.Fatalf("a conditional append: %v", err)
-	}
-	st, err := c.Status(s.ctx, "")
-	ok(t, err)
-	if st.ClusterVersion != 1 || !slices.Contains(st.Versions, listclient.MemberVersion{ID: st.ID, Version: 3, Hold: 1}) {
-		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
-	}
-	load.restartAll(release)
-	load.stopAndCompare(0)
-}
-
-// That release writes promises to the log without raising their bound.
-func TestAnEarlierReleaseDeletesTheBoundOfThePromises(t *testing.T) {
-	needs.LongRun(t)
-	t.Parallel()
-	release := buildRelease(t, releaseWithoutTrim)
-	s := serve(t, servers.Options{})
-	bound := filepath.Join(s.DataDir(1), storage.LogName, wal.NoteName)
-	ok(t, s.Process(1).Stop())
-	_, err := os.Stat(bound)
-	ok(t, err)
-	spec := s.Spec(1)
-	spec.Binary = release
-	_, err = s.Set.Start(spec)
-	ok(t, err)
-	s.until("the downgraded server", func() bool { return s.Ready(s.ctx, 1) })
-	if _, err := os.Stat(bound); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("%s: %v, want it deleted", bound, err)
-	}
 }

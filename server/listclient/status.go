@@ -41,13 +41,12 @@ type Status struct {
 	ReadOnly      bool              `json:"read_only,omitempty"` // this client lacks the token that changes need
 	Integrity     Integrity         `json:"integrity"`
 
-	// Condition is "ok", or names why the server cannot do its part. It is empty before release 0.5.
+	// Condition is "ok", or names why the server cannot do its part.
 	Condition string `json:"condition,omitempty"`
 	Problem   string `json:"problem,omitempty"` // describes any other condition, with the remedy
 
 	CatchUp *CatchUp `json:"catch_up,omitempty"` // nil unless the server is far behind, and fetches what it lacks
 
-	// Servers before version 3 report neither of these.
 	ClusterVersion int             `json:"cluster_version,omitempty"` // the lowest version that a member can run
 	Versions       []MemberVersion `json:"versions,omitempty"`        // of the members that have reported one
 }
@@ -61,9 +60,8 @@ type CatchUp struct {
 // MemberVersion is what a member last reported of its version. docs/reference/upgrade.md lists the versions.
 type MemberVersion struct {
 	ID      protocol.NodeID `json:"id"`
-	Version int             `json:"version"`        // of its release
-	Hold    int             `json:"hold,omitempty"` // the lower version at which it holds the cluster; 0: none
-	TooOld  bool            `json:"too_old"`        // it cannot catch up until it is upgraded
+	Version int             `json:"version"` // of its release
+	TooOld  bool            `json:"too_old"` // it cannot catch up until it is upgraded
 }
 
 // Integrity describes the damage to a server's store, and its repair.
@@ -100,7 +98,6 @@ type Peer struct {
 	QueuedBytes int64           `json:"queued_bytes"`
 	Shed        uint64          `json:"shed"` // messages dropped because the queue was full
 
-	// Servers of earlier releases report none of these.
 	RoundTripMillis int64 `json:"round_trip_ms,omitempty"` // grows while the peer is silent; 0: unknown, or under 1 ms
 	BacklogBytes    int64 `json:"backlog_bytes,omitempty"` // queued or in flight to the peer
 	Bad             bool  `json:"bad,omitempty"`           // not connected, or the round trip is 1 s or more

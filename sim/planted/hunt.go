@@ -17,6 +17,8 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/base/stats"
+
 	"golang.org/x/sync/errgroup"
 
 	"paxos/sim"
@@ -211,7 +213,7 @@ func (r record) table(of []mutant) string {
 		fmt.Fprintf(&t, "| `%s`: %s | %s | `%s` | %s | %s | %s |\n", m.Name, m.What, m.rule(), m.File, cmp.Or(m.Shape, "any"), seed, check)
 	}
 	if len(seeds) > 0 {
-		fmt.Fprintf(&t, "\n%d of %d caught; seeds needed: median %d, most %d.\n", len(seeds), len(of), median(seeds), slices.Max(seeds))
+		fmt.Fprintf(&t, "\n%d of %d caught; seeds needed: median %d, most %d.\n", len(seeds), len(of), stats.Median(seeds), slices.Max(seeds))
 	}
 	return t.String()
 }
@@ -221,11 +223,6 @@ func (m mutant) rule() string {
 		return ""
 	}
 	return fmt.Sprint(m.Rule)
-}
-
-func median(n []uint64) uint64 {
-	sorted := slices.Sorted(slices.Values(n))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }
 
 // docsFile holds the table of the bugs, which -record rewrites. The path is

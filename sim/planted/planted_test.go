@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"paxos/internal/base/stats"
 )
 
 const root = "../.."
@@ -125,8 +127,8 @@ func TestASeedIsKnownForEveryPlantedBug(t *testing.T) {
 			t.Errorf("no seed is known that catches %s: go run ./sim/planted -only %[1]s -record", m.Name)
 		}
 	}
-	if slices.Max(seeds) > 10_000 || median(seeds) >= 200 {
-		t.Errorf("the simulator needs too many seeds: up to %d, and %d in the median", slices.Max(seeds), median(seeds))
+	if slices.Max(seeds) > 10_000 || stats.Median(seeds) >= 200 {
+		t.Errorf("the simulator needs too many seeds: up to %d, and %d in the median", slices.Max(seeds), stats.Median(seeds))
 	}
 }
 

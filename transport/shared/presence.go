@@ -17,7 +17,7 @@ const (
 	pingEvery = time.Second
 	// absentAfter is the number of missed pings after which a host is absent.
 	absentAfter = 4
-	// pingHeader is set by hosts that send pings. One of an earlier release is present while it is connected.
+	// pingHeader announces the pings. Without it, release 0.7 counts a silent host as present.
 	pingHeader = "Paxos-Pings"
 )
 
@@ -25,7 +25,7 @@ const (
 func (c *Connections) watchHosts() {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
-	// The place of the cluster has the sender. Earlier releases ignore the signal.
+	// The place of the cluster has the sender.
 	ping := sleep.Ping.Encode(protocol.ClusterID(hostID(c.self)))
 	for {
 		select {
@@ -47,11 +47,7 @@ func (c *Connections) countSilence() (hosts []protocol.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for host, silent := range c.silent {
-		if header := c.stream.Header(host); header != nil && header.Get(pingHeader) == "" {
-			c.setSilence(host, 0)
-		} else {
-			c.setSilence(host, min(silent+1, absentAfter+1))
-		}
+		c.setSilence(host, min(silent+1, absentAfter+1))
 		hosts = append(hosts, host)
 	}
 	return hosts

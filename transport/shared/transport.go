@@ -101,13 +101,8 @@ func (t *Transport) Peers() []stream.PeerStatus {
 	return all
 }
 
-// Header returns the header with which a member's host has connected to this one, or
-// nil if it has no connection. It must not be modified.
-func (t *Transport) Header(from protocol.NodeID) http.Header {
-	return t.shared.stream.Header(t.hostOf(from))
-}
-
-// LastHeader is like Header, but also returns that of a connection that has ended.
+// LastHeader returns the header with which a member's host has last connected
+// to this one, or nil if it never has. It must not be modified.
 func (t *Transport) LastHeader(from protocol.NodeID) http.Header {
 	return t.shared.stream.LastHeader(t.hostOf(from))
 }

@@ -126,8 +126,8 @@ func TestAuthorizeSeesTheRequestAndMayRefuse(t *testing.T) {
 	eventually(t, "one is accepted, and the other knows why it was refused", func() bool {
 		return c.Peers()[0].Connected && strings.Contains(b.Peers()[0].LastError, "the token is wrong")
 	})
-	if a.Header(3).Get("Authorization") != "Bearer secret" || a.Header(2) != nil {
-		t.Errorf("headers %v of the one, and %v of the other", a.Header(3), a.Header(2))
+	if a.LastHeader(3).Get("Authorization") != "Bearer secret" || a.LastHeader(2) != nil {
+		t.Errorf("headers %v of the one, and %v of the other", a.LastHeader(3), a.LastHeader(2))
 	}
 }
 

@@ -72,7 +72,7 @@
 //
 // # Stale names
 //
-// With Options.DialBack, the upgrade request has one more header, which releases before 0.5 ignore. It has
+// With Options.DialBack, the upgrade request has one more header. It has
 // the sender's address as a member, its end of this connection, and its listener:
 //
 //	Paxos-Dial-Back: n2:5000 10.0.0.7:41230 10.0.0.7:5000

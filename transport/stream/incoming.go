@@ -3,7 +3,6 @@ package stream
 import (
 	"bytes"
 	"net"
-	"net/http"
 
 	"paxos/internal/sys/httpx/connections"
 	"paxos/protocol"
@@ -24,9 +23,8 @@ const (
 // incoming is a connection for receiving.
 type incoming struct {
 	source
-	from   protocol.NodeID
-	header http.Header // of the upgrade request
-	shut   bool        // guarded by Transport.mu
+	from protocol.NodeID
+	shut bool // guarded by Transport.mu
 }
 
 // source is how Receive gets the datagrams of a connection: a *socket or a *relay.

@@ -59,7 +59,7 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// DialBack is set by package engine; see "Stale names". Other programs leave it nil.
 	DialBack *connections.DialBack
-	// Header is added to each upgrade request, for Authorize and Transport.Header on the other side.
+	// Header is added to each upgrade request, for Authorize and Transport.LastHeader on the other side.
 	Header http.Header
 	// AddHeader, if not nil, adds to the header of each upgrade request what changes over time.
 	AddHeader func(http.Header)

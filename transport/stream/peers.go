@@ -90,23 +90,13 @@ func (t *Transport) Peers() []PeerStatus {
 	return all
 }
 
-// LastHeader is like Header, but also returns that of a connection that has ended.
+// LastHeader returns the header of the upgrade request with which a peer has last connected
+// to this server, or nil if it never has. It must not be modified.
 func (t *Transport) LastHeader(from protocol.NodeID) http.Header {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if p := t.peer(from); p != nil {
 		return p.lastHeader
-	}
-	return nil
-}
-
-// Header returns the header of the upgrade request with which a peer has connected to this server,
-// or nil if it has no connection. It must not be modified.
-func (t *Transport) Header(from protocol.NodeID) http.Header {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if in := t.accepted[from]; in != nil {
-		return in.header
 	}
 	return nil
 }

@@ -107,7 +107,7 @@ func (t *Transport) addIncoming(from protocol.NodeID, conn net.Conn, header http
 	if err != nil {
 		return nil, err
 	}
-	in := &incoming{source: source, from: from, header: header}
+	in := &incoming{source: source, from: from}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	p := t.peer(from) // nil after Close

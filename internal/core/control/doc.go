@@ -1,6 +1,5 @@
-// Package control has the messages that must reach processes of every version.
+// Package control has the messages without a type of their own on the wire.
 //
-// A process drops a message of an unknown type, and then looks like one that is down. So these messages have no
-// type of their own on the wire: each is encoded as a protocol.Message to which earlier releases react in a
-// suitable way. Only compat.go knows these encodings. Senders call Encode, and receivers [Decode].
+// Each is encoded as a protocol.Message with a special argument. Only encoding.go knows these encodings, which released
+// builds rely on. Senders call Encode, and receivers [Decode]. A new message gets a type of its own in package protocol.
 package control

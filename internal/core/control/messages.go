@@ -12,7 +12,7 @@ type Message interface {
 	Encode() protocol.Message
 }
 
-// VersionQuestion asks Target for a VersionAnswer. A witness of version 1 does not answer.
+// VersionQuestion asks Target for a VersionAnswer.
 type VersionQuestion struct {
 	Target protocol.Peer
 	Sender version.Report
@@ -24,7 +24,7 @@ type VersionAnswer struct{ Reports version.Reports }
 // ConditionQuestion asks Target for a ConditionAnswer.
 type ConditionQuestion struct{ Target protocol.Peer }
 
-// ConditionAnswer has the condition of its sender. It is empty before release 0.5.
+// ConditionAnswer has the condition of its sender.
 type ConditionAnswer struct{ Condition health.Condition }
 
 // Probe asks a voter with a list whether it could help to elect a leader.
@@ -55,16 +55,16 @@ type CheckpointRequest struct {
 	Through protocol.Instance
 }
 
-// SickLeader follows the announcement of an unplanned hand-over, or the request for one. Earlier releases ignore it.
+// SickLeader follows the announcement of an unplanned hand-over, or the request for one.
 type SickLeader struct {
 	Ballot protocol.Ballot
 	Silent protocol.Tally // the voters that the leader does not reach, if that is the reason
 }
 
-// Floor reports that the sender has applied a trim after which no value needs the chunks below a number. Earlier releases ignore it.
+// Floor reports that the sender has applied a trim after which no value needs the chunks below a number.
 type Floor struct{ Chunk uint64 }
 
-// VoteToLeader asks the acceptors to answer the next Accept only to Leader, its sender. Earlier releases ignore it.
+// VoteToLeader asks the acceptors to answer the next Accept only to Leader, its sender.
 type VoteToLeader struct{ Leader protocol.Peer }
 
 // EnableNotes submits the command after which a list may have the engine's notes; see notes.Enabled.

@@ -154,7 +154,7 @@ func TestOnlyALaterReportOfTheTargetConfirmsATransfer(t *testing.T) {
 	o.Begin(10, protocol.TransferLeadership{Target: 2})
 	o.Begin(20, protocol.TransferLeadership{Target: 2})
 	later := &protocol.LinkReport{Fit: true, Echo: 10}
-	if !o.TakenBy(2, later) || !o.TakenBy(2, nil) {
+	if !o.TakenBy(2, later) {
 		t.Error("the target cannot confirm")
 	}
 	if o.TakenBy(3, later) || o.TakenBy(2, &protocol.LinkReport{Fit: true, Echo: 9}) || o.TakenBy(2, &protocol.LinkReport{Echo: 10}) {

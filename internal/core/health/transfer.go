@@ -30,9 +30,8 @@ func (o *Offer) Open(now protocol.Time, leader protocol.Ballot) bool {
 	return now < o.until && o.Request.Ballot == leader
 }
 
-// TakenBy reports whether a server that has just sent a message is the awaited successor.
-// last is its last report, or nil if it runs an earlier version, which can only show that it runs.
+// TakenBy reports whether a server that has just sent a message is the awaited successor. last is its last report.
 func (o *Offer) TakenBy(id protocol.NodeID, last *protocol.LinkReport) bool {
 	awaited := o.Request.Target == 0 || o.Request.Target == id
-	return awaited && (last == nil || last.Fit && last.Echo >= o.since)
+	return awaited && last.Fit && last.Echo >= o.since
 }

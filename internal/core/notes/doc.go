@@ -9,7 +9,5 @@
 //  3. A fenced command is applied if and only if its term is that of the State before it.
 //  4. An image begins with the State, unless that is the zero one. It may be the State after some further
 //     entries, none of which is a command that was applied. Reading them again leads to the same State.
-//  5. A list has notes only after control.EnableNotes. That command is decided only when all
-//     members permit notes, and earlier releases then refuse the store. They would skip fenced
-//     commands, and pass the State in an image to the machine.
+//  5. A list has notes only after control.EnableNotes.
 package notes

@@ -1,13 +1,11 @@
-// Package version numbers the releases by what their processes understand, and assigns each feature to a version.
-//
-// A process runs a version. The cluster's version is the lowest one that can apply its list.
+// Package version numbers the releases by what their processes understand, and names the features
+// that a cluster must not begin to use unless all members permit them.
 //
 // # Invariants
 //
-//  1. The cluster's version never decreases. It rises with the first command of a later version.
-//  2. That command is submitted only if the last [Report] of every member permits its feature.
-//  3. A member that runs a version below the cluster's gets no answer when it asks for decisions or promises.
-//     It may still apply a command for which it voted before its downgrade.
+//  1. The first command of a [Feature] is submitted only if the last [Report] of every member permits it.
+//  2. A process that has reported a version below [Oldest] since it was last connected gets no answer when it asks for
+//     decisions or promises. Its votes count. A report from before, or the lack of one, is no reason for that.
 //
-// Package node/internal/features collects the reports, and enforces the last two.
+// Package node/internal/features collects the reports, and enforces both.
 package version

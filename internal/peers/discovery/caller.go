@@ -11,7 +11,7 @@ import (
 // The members keep dialling each other, and each request has the sender's address. So a node can find
 // its cluster without knowing any running member: it asks the caller for the members, like one of its Peers.
 
-// addressHeader has the sender's Options.Self. Earlier releases do not send it.
+// addressHeader has the sender's Options.Self.
 const addressHeader = "Paxos-Address"
 
 // Caller is the last unknown node that has dialled this one. The zero value is ready for use.

@@ -59,7 +59,7 @@ func (p *Identity) Introduce(h http.Header) {
 	h.Set(addressHeader, p.Self)
 }
 
-// cardOf returns the card of a request. Earlier releases send a part of it in other headers, or nothing.
+// cardOf returns the card of a request. The headers of package stream complete it.
 func cardOf(r *http.Request) (card meeting.Card) {
 	if json.Unmarshal([]byte(r.Header.Get(CardHeader)), &card) != nil {
 		card = meeting.Card{}
@@ -77,12 +77,12 @@ func cardOf(r *http.Request) (card meeting.Card) {
 // card returns the card in an answer to the node at the address self.
 func (m *membership) card(self string) meeting.Card {
 	card := m.Origin
-	if card.Member == 0 { // an earlier release
+	if card.Member == 0 { // release 0.4 has only the founding id and the bindings there
 		card.Cluster = m.Cluster
 		card.First = IDs(m.First)
 		card.Epoch = m.Epoch
 		card.Members = IDs(m.Members)
-		card.Used = m.Certain || !slices.Equal(card.First, card.Members) // the first release reports no epoch
+		card.Used = m.Certain
 	}
 	card.Contact.Certain = m.Certain
 	card.Contact.Expects = m.member(self).ID
@@ -90,17 +90,15 @@ func (m *membership) card(self string) meeting.Card {
 }
 
 // continues reports whether an answer can describe the cluster of a node, at the time of its status or later.
-// It needs no card, so it also applies to earlier releases, and to members whose bindings were dropped.
+// It needs no card, so it also applies to members whose bindings were dropped.
 func (m *membership) continues(st *node.Status) bool {
-	// The first release reports no epoch. In any other one, epoch 0 has the first members.
-	hasEpoch := m.Epoch != 0 || slices.Equal(IDs(m.Members), IDs(m.First))
-	if m.Cluster != st.Cluster || hasEpoch && m.Epoch < st.Epoch {
+	if m.Cluster != st.Cluster || m.Epoch < st.Epoch {
 		return false
 	}
 	own := IDs(st.Members)
-	if m.Epoch <= st.Epoch {
+	if m.Epoch == st.Epoch {
 		// No change has followed, so none has removed this node. It is not in its own list while it joins.
-		return !hasEpoch || !m.Certain || st.Changing || slices.Contains(IDs(m.Members), st.Self.ID)
+		return !m.Certain || st.Changing || slices.Contains(IDs(m.Members), st.Self.ID)
 	}
 	// Ids ascend and are never reused, so a removed member cannot return.
 	return !slices.ContainsFunc(m.Members, func(x node.Member) bool { return x.ID < slices.Max(own) && !slices.Contains(own, x.ID) })

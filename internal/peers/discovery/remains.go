@@ -67,7 +67,7 @@ func (r *Rescue) Examine(ctx context.Context, s *Source, dir string) (old Remain
 		})
 		return answer, err
 	})
-	if IsRefusal(err) { // an earlier release cannot compare
+	if IsRefusal(err) { // release 0.4 cannot compare, so the old store is kept
 		err = nil
 	}
 	return old, errors.Join(err, folder.Err(), ctx.Err())

@@ -303,8 +303,8 @@ func (r *Rescue) ask(ctx context.Context, s *Source, request helpRequest, read f
 		if err = errors.New(string(bytes.TrimSpace(reason))); response.StatusCode == http.StatusConflict {
 			err = refusal{err}
 		}
-	case response.Header.Get(helpHeader) == "":
-		err = Refuse("it runs an earlier release")
+	case response.Header.Get(helpHeader) == "": // it has answered with the members
+		err = Refuse("it runs release 0.3 or earlier: %s", version.Remedy)
 	default:
 		err = read(response.Body)
 	}

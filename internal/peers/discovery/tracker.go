@@ -224,7 +224,7 @@ func (t *Tracker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	// Half of the client's timeout, so that an answer that is not certain arrives, too.
 	// It must also be written within the listener's timeout.
-	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 from earlier releases
+	timeout, _ := time.ParseDuration(r.Header.Get(timeoutHeader)) // 0 means the default
 	ctx, cancel := context.WithTimeout(r.Context(), min(t.finder.bounded(timeout)/2, ListenerTimeout*4/5))
 	defer cancel()
 	t.echoes.Delete(r.Header.Get(atOnceHeader))

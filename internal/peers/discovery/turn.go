@@ -14,7 +14,7 @@ import (
 // sees the other's flag. Only latency depends on this, so a node that does not answer counts as free.
 
 const (
-	// turnHeader turns a request for the members into one for the flag. Earlier releases ignore it.
+	// turnHeader turns a request for the members into one for the flag.
 	turnHeader = "Paxos-Turn"
 	// turnAnswer limits the wait for the answers, which holds up commands, too.
 	turnAnswer = 500 * time.Millisecond

@@ -5,8 +5,7 @@ import (
 	"paxos/protocol"
 )
 
-// MeasuredLink returns the link to a peer. Only its ID is set while
-// a group sleeps, or if the peer runs an earlier release.
+// MeasuredLink returns the link to a peer. Only its ID is set while a group sleeps.
 func MeasuredLink(links []node.Link, id protocol.NodeID) node.Link {
 	for _, link := range links {
 		if link.ID == id {

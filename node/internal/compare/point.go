@@ -23,7 +23,7 @@ func FromChecksum(c *protocol.Checksum) protocol.Compared {
 	return protocol.Compared{Point: p, Sum: c.Sum}
 }
 
-// Message returns the message for a report. That of a mark is a Checksum, which earlier releases know, too.
+// Message returns the message for a report. That of a mark is a Checksum.
 func Message(c protocol.Compared) protocol.Message {
 	if isMark(c.Point) {
 		return &protocol.Checksum{Machine: c.Point.Subject == protocol.CompareMachine, Index: c.Point.At, Sum: c.Sum}

@@ -13,7 +13,7 @@ const (
 	// lookEvery is the interval between two looks at the list, which is idle if it has not grown.
 	// A comparison must have ended before an idle group falls asleep.
 	lookEvery = 250 * time.Millisecond
-	// maxAsks limits the questions for a point: peers may be down, run an earlier release, or have dropped the chunk.
+	// maxAsks limits the questions for a point: peers may be down, or have dropped the chunk.
 	maxAsks = 8
 )
 

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"paxos/acceptor"
-	"paxos/internal/core/version"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/node/internal/features"
@@ -30,7 +29,6 @@ type Set struct {
 	FullVoters []protocol.Member   // those of them that may lead
 	Seeds      []protocol.NodeID   // servers to query in addition to the members in the list
 
-	Version  version.Number  // that this process runs
 	Features *features.Table // the versions of the others; nil in learners
 }
 
@@ -59,12 +57,6 @@ func (c *Set) ChunkCount(length uint64) uint64 {
 	}
 	return length / protocol.ChunkEntries
 }
-
-// ClusterVersion returns the lowest version that can apply this process's list.
-func (c *Set) ClusterVersion() version.Number { return features.ClusterVersion(c.List) }
-
-// ReportsVersion reports whether this process exchanges versions with the others.
-func (c *Set) ReportsVersion() bool { return c.Features != nil && c.Version.Has(version.Reporting) }
 
 // Combined reports whether this process is proposer, acceptor and learner at once, as a list server is.
 func (c *Set) Combined() bool { return c.Acceptor != nil && c.Proposer != nil }

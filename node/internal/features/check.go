@@ -9,7 +9,7 @@ import (
 	"paxos/protocol"
 )
 
-// ErrUnsupported is returned for a request that a member would not understand, or holds back.
+// ErrUnsupported is returned for a request that a member could not apply.
 var ErrUnsupported = errors.New("not all members support this")
 
 // Check determines whether all members permit a feature.
@@ -28,7 +28,7 @@ func NewCheck(f version.Feature) *Check {
 func (c *Check) Add(from protocol.NodeID, reports version.Reports) {
 	c.answered[from] = reports[from]
 	for id, r := range reports {
-		// A refusal stays: a member that was away may remember a report from before a downgrade or a hold.
+		// A refusal stays: a member that was away may remember a report from before the other one got a state machine.
 		if other, known := c.remembered[id]; !known || other.Permits(c.feature) {
 			c.remembered[id] = r
 		}
@@ -43,7 +43,7 @@ func (c *Check) Answered(id protocol.NodeID) bool {
 
 // Result returns an ErrUnsupported that names the members that do not permit the feature, or nil if there are none.
 func (c *Check) Result(members []protocol.Member) error {
-	var remedies, holders []string
+	var remedies []string
 	for _, m := range members {
 		r, known := c.answered[m.ID]
 		if !known {
@@ -51,23 +51,17 @@ func (c *Check) Result(members []protocol.Member) error {
 		}
 		switch {
 		case !known:
-			remedies = append(remedies, fmt.Sprintf("%s has never reported its version: start it with this release, or remove it", Name(m)))
+			remedies = append(remedies, fmt.Sprintf("%s has never reported its version: start it, or remove it", Name(m)))
 		case !r.Runs.Has(c.feature):
 			remedies = append(remedies, fmt.Sprintf("upgrade %s", Name(m)))
-		case r.HoldsBack(c.feature):
-			holders = append(holders, Name(m))
 		case !r.Permits(c.feature):
 			remedies = append(remedies, fmt.Sprintf("%s has a state machine, which rules them out", Name(m)))
 		}
 	}
-	if holders != nil {
-		remedies = append(remedies, fmt.Sprintf("the cluster is held at an earlier version; to finish the upgrade, restart %s without --hold-version (Options.HoldVersion)",
-			strings.Join(holders, ", ")))
-	}
 	if remedies == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s need version %d: %s", ErrUnsupported, c.feature, c.feature.Since(), strings.Join(remedies, "; "))
+	return fmt.Errorf("%w: %s: %s", ErrUnsupported, c.feature, strings.Join(remedies, "; "))
 }
 
 // Name names a member in an error.

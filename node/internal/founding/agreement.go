@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/core/version"
 	"paxos/node/internal/cores"
 	"paxos/protocol"
 	"paxos/storage"
@@ -53,9 +52,6 @@ func New(c *cores.Set, s Stored) *Agreement {
 }
 
 func (a *Agreement) restore(s Stored) {
-	if !a.cores.Version.Has(version.Founding) {
-		s.Vote = protocol.FoundingVote{} // it stays in the store
-	}
 	a.stored = s
 	a.vote = s.Vote
 	isVoter := protocol.HasMember(a.cores.List.Members().Voters, a.cores.Self.ID)
@@ -174,15 +170,9 @@ func (a *Agreement) count(from protocol.Sender, r *protocol.Founding) {
 	switch applied := a.cores.List.Applied(); {
 	case voters.Covers(voted, applied):
 		a.decide(a.vote.ID)
-	// Clients send the id back to any server, and an earlier release would refuse an event id that contains it.
-	case voters.Covers(promised, applied) && !a.cores.Features.Vetoed(version.Founding):
+	case voters.Covers(promised, applied):
 		a.voteFor(highest.ID)
 	}
-}
-
-// runsEarlierRelease reports whether a member is known to run a release without founding ids.
-func (a *Agreement) runsEarlierRelease(id protocol.NodeID) bool {
-	return a.cores.Features.Lacks(id, version.Founding)
 }
 
 func (a *Agreement) reportNow() {
@@ -193,9 +183,8 @@ func (a *Agreement) reportNow() {
 // Report sends this server's vote, if that is due. It needs no timer, because
 // heartbeats cause turns. seeds are servers to ask in addition to the members.
 func (a *Agreement) Report(now protocol.Time, seeds []protocol.NodeID, out *protocol.Output) {
-	takesPart := a.cores.Combined() && a.cores.Version.Has(version.Founding)
 	awaitsLeader := a.leader.IsZero() && !a.copied // a copied store follows no leader before its id is confirmed
-	if a.compared || !takesPart || awaitsLeader || now < a.reportAt {
+	if a.compared || !a.cores.Combined() || awaitsLeader || now < a.reportAt {
 		return
 	}
 	report := a.ownReport()
@@ -206,10 +195,10 @@ func (a *Agreement) Report(now protocol.Time, seeds []protocol.NodeID, out *prot
 	a.repeats++
 	leader := a.leader.Proposer
 	to := []protocol.NodeID{leader}
-	if toAll := a.copied || leader == a.cores.Self.ID || a.ID() == 0 && a.runsEarlierRelease(leader); toAll {
+	if toAll := a.copied || leader == a.cores.Self.ID; toAll {
 		to = append(protocol.IDs(a.cores.AllMembers()), seeds...)
 	}
-	for _, id := range slices.DeleteFunc(to, a.runsEarlierRelease) {
+	for _, id := range to {
 		a.send(id, report, out)
 	}
 }

@@ -5,10 +5,8 @@ import (
 	"testing"
 
 	"paxos/acceptor"
-	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/node/internal/cores"
-	"paxos/node/internal/features"
 	"paxos/proposer"
 	"paxos/protocol"
 )
@@ -43,12 +41,10 @@ func server(id protocol.NodeID) protocol.Sender {
 func following(t *testing.T, leader protocol.Ballot) *Agreement {
 	self := server(1)
 	c := &cores.Set{
-		Self:    self,
-		List:    list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}})}),
-		Pins:    new(protocol.StoreBindings),
-		Version: version.Latest,
+		Self: self,
+		List: list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}})}),
+		Pins: new(protocol.StoreBindings),
 	}
-	c.Features = features.NewTable(self.Peer, version.Report{Runs: version.Latest}, c.List, nil)
 	quorum, err := protocol.QuorumOf(1)
 	if err != nil {
 		t.Fatal(err)

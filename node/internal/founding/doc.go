@@ -2,7 +2,7 @@
 //
 // Invariant: two list servers have the same protocol.FoundingID only if one's list is a prefix of the other's.
 //
-// The id is not a command in the list, because earlier releases could then no longer use the store. The voters
+// The id is not a command in the list. The voters
 // choose it in one Paxos instance of its own, which borrows the ballot of the leader and the promises of its
 // election. There is one message, which reports the sender's vote:
 //

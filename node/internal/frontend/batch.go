@@ -53,11 +53,7 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 		f.finish(c, ErrBusy)
 	case handle == 0 || c.Begin(): // in a session, an earlier request may have been applied
 		f.AfterBarrier(c, func(now protocol.Time) { // the members must be the current ones
-			if features.Enabled(f.list, version.Batches) {
-				begin(now)
-			} else {
-				f.await(now, &retain{call: c, feature: version.Batches, then: begin})
-			}
+			f.awaitFeature(now, version.Batches, &retain{call: c, then: begin})
 		})
 	}
 }

@@ -99,9 +99,6 @@ func (f *Frontend) voterRole() protocol.Role {
 
 // Hear passes a message from another process to the requests that wait for answers of the voters.
 func (f *Frontend) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	if _, ok := msg.(*protocol.ReadAt); ok {
-		f.reads.answeredBy = from.Peer
-	}
 	if len(f.retains) > 0 {
 		f.hearFeatures(now, from.Peer, msg)
 	}

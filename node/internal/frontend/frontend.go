@@ -289,7 +289,7 @@ func (f *Frontend) opened(now protocol.Time, o protocol.Opened) {
 	delete(f.opens, o.Nonce)
 	f.otherCalls -= len(calls)
 	for _, c := range calls {
-		c.Session = f.newHandle(o.Session, o.Nonce)
+		c.Session = newHandle(o.Session, o.Nonce)
 		f.finish(c, nil)
 	}
 }

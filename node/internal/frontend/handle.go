@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -13,7 +12,7 @@ import (
 //
 // Invariants:
 //   - A handle that any release has handed out stays valid as long as its session.
-//   - A new handle is below 2^53, so that it survives a double, unless a member may not know such handles.
+//   - A new handle is below 2^53, so that it survives a double.
 
 const (
 	checkBits = 32
@@ -21,7 +20,7 @@ const (
 	shortIDs = 1 << (53 - checkBits)
 )
 
-// handleOf returns the handle that all releases know.
+// handleOf returns the handle of a session whose id is below shortIDs. Saved sessions may have it for any id.
 func handleOf(id protocol.SessionID, n protocol.Nonce) protocol.SessionID {
 	return id<<checkBits | protocol.SessionID(binary.LittleEndian.Uint32(n[:]))
 }
@@ -35,8 +34,8 @@ func foldedHandleOf(id protocol.SessionID, n protocol.Nonce) protocol.SessionID 
 }
 
 // newHandle returns the handle for the client that has opened a session.
-func (f *Frontend) newHandle(id protocol.SessionID, n protocol.Nonce) protocol.SessionID {
-	if id < shortIDs || f.cfg.Features.Vetoed(version.Handles) {
+func newHandle(id protocol.SessionID, n protocol.Nonce) protocol.SessionID {
+	if id < shortIDs {
 		return handleOf(id, n)
 	}
 	return foldedHandleOf(id, n)

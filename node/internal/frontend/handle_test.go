@@ -7,9 +7,7 @@ import (
 	"testing"
 
 	"paxos/internal/base/unsent"
-	"paxos/internal/core/version"
 	"paxos/list"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 )
 
@@ -86,16 +84,6 @@ func TestTheHandleOfAnEvictedSessionDoesNotEnterALaterOneWithItsNonce(t *testing
 	later.openSession(protocol.Nonce{9})
 	if err := later.appendIn(evicted.openSession(protocol.Nonce{9}), 1); !errors.Is(err, ErrExpired) {
 		t.Errorf("%v, want ErrExpired", err)
-	}
-}
-
-func TestAClusterThatMayGoBackGetsHandlesThatEarlierReleasesKnow(t *testing.T) {
-	d := newTestFrontend(t)
-	d.skipToSession(1 << 21)
-	d.list.Refound(list.FirstMembers([]protocol.Member{{ID: 1}}))
-	d.cfg.Features = features.NewTable(d.cfg.Self, version.Report{Runs: version.Latest, Hold: version.V2}, d.list, nil)
-	if handle := d.openSession(protocol.Nonce{5}); handle != 1<<53|5 {
-		t.Errorf("handle %#x", uint64(handle))
 	}
 }
 

@@ -25,8 +25,7 @@ type reads struct {
 	tries    int
 	seen     protocol.Instance // the last applied instance at the last tick
 
-	answeredBy protocol.Peer // the leader that sent the last answer
-	took       time.Duration // from the last request that was answered to its answer
+	took time.Duration // from the last request that was answered to its answer
 }
 
 // readRequest contains the reads that wait for one answer of the leader.

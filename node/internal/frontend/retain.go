@@ -1,7 +1,6 @@
 package frontend
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,12 +20,10 @@ var ErrBeyondEnd = errors.New("trim beyond the end of the list")
 // retain is a request to trim the list, to set its policy, or to enable notes. It may also be another call that needs a check of the features.
 type retain struct {
 	call    *Call
-	feature version.Feature         // that the request uses
 	then    func(now protocol.Time) // continues another call after the check; nil: the request has a command of its own
 	command protocol.Retain         // of a trim or policy
+	notes   bool                    // the command is control.EnableNotes instead
 	check   *features.Check         // nil: it has passed, or none is needed
-	leader  protocol.Peer           // a proposer of the multicast roles that has yet to answer; it is not a member
-	refusal error                   // because of its answer
 	endAt   protocol.Time           // of the wait for its answers
 	attempt Attempt
 }
@@ -40,27 +37,29 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		f.finish(c, fmt.Errorf("%w: before %d, but the length is %d", ErrBeyondEnd, command.Before, length))
 		return
 	}
-	f.await(now, &retain{call: c, feature: version.Retention, command: command})
+	f.awaitFeature(now, version.Retention, &retain{call: c, command: command})
 }
 
-// EnableNotes starts a request that ends when the list may have notes. The list must be current (AfterBarrier).
+// EnableNotes starts a request that ends when the list may have notes. The list must be
+// current (AfterBarrier). Every member knows notes, so the request waits for no absent one.
 func (f *Frontend) EnableNotes(now protocol.Time, c *Call) {
-	f.await(now, &retain{call: c, feature: version.Notes})
+	f.await(now, &retain{call: c, notes: true})
 }
 
-// await begins a request. If it is the first use of its feature, all members must permit that.
-// Proposers and learners of the multicast roles are not members. Of these, only the proposer that leads is asked.
-func (f *Frontend) await(now protocol.Time, x *retain) {
-	if !features.Enabled(f.list, x.feature) {
-		x.check = features.NewCheck(x.feature)
+// awaitFeature begins a request that uses a feature. If it is the first one, all members must permit that.
+func (f *Frontend) awaitFeature(now protocol.Time, feature version.Feature, x *retain) {
+	if !features.Enabled(f.list, feature) {
+		x.check = features.NewCheck(feature)
 		x.endAt = now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))
-		if f.reads.answeredBy.Role == protocol.RoleProposer {
-			x.leader = f.reads.answeredBy
-		}
 		if f.cfg.Features != nil {
 			x.check.Add(f.cfg.Self.ID, f.cfg.Features.Reports())
 		}
 	}
+	f.await(now, x)
+}
+
+// await begins a request.
+func (f *Frontend) await(now protocol.Time, x *retain) {
 	f.retains = append(f.retains, x)
 	f.otherCalls++
 	f.askRetains(now, true)
@@ -105,7 +104,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 			}
 			return false, nil
 		}
-		if err := cmp.Or(x.check.Result(members.All()), x.refusal); err != nil {
+		if err := x.check.Result(members.All()); err != nil {
 			return false, err
 		}
 		x.check = nil
@@ -121,7 +120,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 	}
 	if (send || !x.attempt.sent) && x.call.Begin() {
 		x.attempt.Send()
-		if x.feature == version.Notes {
+		if x.notes {
 			f.Out.Send(protocol.GroupProposers, control.EnableNotes{}.Encode())
 		} else {
 			f.Out.Send(protocol.GroupProposers, &command)
@@ -133,7 +132,7 @@ func (f *Frontend) advanceRetain(now protocol.Time, x *retain, send bool) (done 
 // fulfilledBy reports whether a list with this front is as requested.
 func (x *retain) fulfilledBy(front list.Front) bool {
 	switch c := &x.command; {
-	case x.feature == version.Notes:
+	case x.notes:
 		return notes.Enabled(front)
 	case c.Policy != nil:
 		return front.Policy == *c.Policy
@@ -142,15 +141,12 @@ func (x *retain) fulfilledBy(front list.Front) bool {
 	}
 }
 
-// silent returns the processes that have not answered the check.
+// silent returns the members that have not answered the check.
 func (x *retain) silent(members []protocol.Member, role protocol.Role) (peers []protocol.Peer) {
 	for _, m := range members {
 		if !x.check.Answered(m.ID) {
 			peers = append(peers, protocol.Peer{Role: role, ID: m.ID})
 		}
-	}
-	if x.leader != (protocol.Peer{}) {
-		peers = append(peers, x.leader)
 	}
 	return peers
 }
@@ -158,18 +154,12 @@ func (x *retain) silent(members []protocol.Member, role protocol.Role) (peers []
 // hearFeatures passes an answer to the requests that check the features.
 func (f *Frontend) hearFeatures(now protocol.Time, from protocol.Peer, msg protocol.Message) {
 	answer, ok := control.Decode(from.ID, msg).(control.VersionAnswer)
-	if !ok {
+	if !ok || !from.Role.Votes() {
 		return
 	}
 	for _, x := range f.retains {
-		switch {
-		case x.check == nil:
-		case from.Role.Votes():
+		if x.check != nil {
 			x.check.Add(from.ID, answer.Reports)
-		case from == x.leader:
-			if x.leader = (protocol.Peer{}); !answer.Reports[from.ID].Runs.Has(x.feature) {
-				x.refusal = fmt.Errorf("%w: upgrade proposer %s, and all other proposers and learners", features.ErrUnsupported, from.ID)
-			}
 		}
 	}
 	f.askRetains(now, false)

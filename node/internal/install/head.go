@@ -7,7 +7,6 @@ import (
 
 	"paxos/list"
 	"paxos/node/internal/catchup"
-	"paxos/node/internal/features"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -80,14 +79,11 @@ func (c *CatchUp) checkFront(head []byte) (floor uint64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("fetched head: %w", err)
 	}
-	if required := features.ClusterVersion(state); required > c.cfg.Cores.Version {
-		return 0, fmt.Errorf("the fetched list needs version %d: upgrade this program", required)
-	}
 	own := c.cfg.Cores.List.Front()
 	fetched := state.Front()
 	skippedTrim := fetched.First < own.First || fetched.Floor < own.Floor || fetched.Epoch < own.Epoch
 	if skippedTrim || c.cfg.Cores.List.HasBatches() && !state.HasBatches() {
-		return 0, errors.New("the peer has skipped a trim or a batch, so it runs an earlier release: upgrade and rebuild it")
+		return 0, errors.New("the peer has skipped a trim or a batch: upgrade and rebuild it")
 	}
 	return fetched.Floor, nil
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -17,9 +16,6 @@ type freshness struct {
 	at      protocol.Time // 0: never
 	pending []freshMark   // not applied yet, oldest first
 	quorum  time.Duration // in the last report of a leader
-
-	leader   protocol.Ballot // of the last heartbeat
-	leaderAt protocol.Time   // its first one
 }
 
 // freshMark states that no instance above through was decided before the time at.
@@ -49,35 +45,6 @@ func (m *Monitor) Refresh() {
 		}
 		f.at = max(f.at, at)
 	}
-}
-
-// CaughtUp records that this server has applied all that a leader's heartbeat announces.
-func (m *Monitor) CaughtUp(now protocol.Time, leader protocol.Ballot, out *protocol.Output) {
-	if m.sendsNoReports(now, leader, out) {
-		m.freshness.at = max(now, 1)
-	}
-}
-
-// sendsNoReports reports whether a leader's heartbeats are all that this process can go by. A
-// new leader may have restarted with another version, so it is asked for that until it answers or reports.
-func (m *Monitor) sendsNoReports(now protocol.Time, leader protocol.Ballot, out *protocol.Output) bool {
-	if !m.server.ReportsVersion() || !m.server.Version.Has(version.Links) {
-		return true
-	}
-	f := &m.freshness
-	id := leader.Proposer
-	if leader != f.leader {
-		f.leader = leader
-		f.leaderAt = now
-	}
-	if id == m.server.Self.ID || m.server.Features.HeardSince(id, f.leaderAt) {
-		return !m.Reports(id)
-	}
-	if l := m.To(id); l != nil && l.Last.Ballot != leader {
-		peer := protocol.Peer{Role: protocol.RoleServer, ID: id}
-		out.SendTo(peer, m.server.Features.Question(peer))
-	}
-	return false
 }
 
 // FreshAt returns a time before which nothing was decided that this process lacks, or 0 if it knows none.

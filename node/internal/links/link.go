@@ -29,7 +29,6 @@ type Link struct {
 
 	heardAt      protocol.Time // the last message of any kind; 0: there was none
 	disconnected bool          // since that message
-	reported     bool          // a report has arrived on the present connection
 
 	contactAt protocol.Time // about when the peer sent its last echo, or when the link was added
 	samples   [5]time.Duration
@@ -82,7 +81,6 @@ func (l *Link) notice(now protocol.Time, loss Loss) {
 
 // receive handles the part of a report that concerns the way from the peer.
 func (l *Link) receive(now protocol.Time, r *protocol.LinkReport) {
-	l.reported = true
 	restarted := l.Last.At != 0 && r.Life != l.Last.Life
 	if restarted { // it has forgotten the requests that it had
 		l.next.Received = 0

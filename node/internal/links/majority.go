@@ -18,7 +18,7 @@ func (m *Monitor) chooseRecipients(now protocol.Time) {
 		switch {
 		case l.Silent(now):
 			recipients = append(recipients, l.ID)
-		case !l.Last.FarBehind && !l.Slow(now) || !m.Measures(l):
+		case !l.Last.FarBehind && !l.Slow(now):
 			recipients = append(recipients, l.ID)
 			prompt = append(prompt, l.ID)
 		}
@@ -41,17 +41,13 @@ func (m *Monitor) NearestVoters(now protocol.Time) []*Link {
 	return all
 }
 
-// nearestMajority returns the links to the voters that form a majority with this server soonest, the
-// slowest one last. It returns none if that takes a voter whose version sends no reports.
+// nearestMajority returns the links to the voters that form a majority with this server soonest, the slowest one last.
 func (m *Monitor) nearestMajority(now protocol.Time) []*Link {
 	all := m.NearestVoters(now)
 	ids := []protocol.NodeID{m.server.Self.ID}
 	for n, l := range all {
 		if m.IsMajority(ids) {
 			return all[:n]
-		}
-		if !m.Measures(l) {
-			return nil
 		}
 		ids = append(ids, l.ID)
 	}

@@ -1,7 +1,6 @@
 package links
 
 import (
-	"math/bits"
 	"slices"
 
 	"paxos/internal/core/fetch"
@@ -23,7 +22,6 @@ type Monitor struct {
 	*Table
 	server    Server
 	refusals  refusals
-	stall     stall
 	backlog   backlog
 	freshness freshness
 }
@@ -35,12 +33,6 @@ type refusals struct {
 	own              bool   // this server's own requests may be among them, and were not sent again yet
 }
 
-// stall is the only sign of a refusal by a peer that sends no reports.
-type stall struct {
-	applied protocol.Instance // at the last tick
-	ticks   uint              // in a row with pending work and no progress
-}
-
 // NewMonitor returns the Monitor of a list server.
 func NewMonitor(t *Table, s Server) *Monitor { return &Monitor{Table: t, server: s} }
 
@@ -49,11 +41,6 @@ func (m *Monitor) Configure(now protocol.Time) {
 	ids := append(protocol.IDs(m.server.AllMembers()), m.server.Seeds...)
 	m.setPeers(now, slices.DeleteFunc(ids, func(id protocol.NodeID) bool { return id == m.server.Self.ID }))
 	m.chooseRecipients(now)
-}
-
-// Arrived must be called for every message from a peer, after it was handled.
-func (m *Monitor) Arrived(now protocol.Time, from protocol.NodeID, bytes int, out *protocol.Output) {
-	m.resend(now, from, m.count(now, from, bytes), out)
 }
 
 // Disconnected reports that the connection from a peer has ended.
@@ -92,8 +79,7 @@ func (m *Monitor) resend(now protocol.Time, to protocol.NodeID, loss Loss, out *
 	}
 }
 
-// Tick repeats the requests whose refusal no report will show: those to this server itself, and to earlier versions.
-// Versions 1 and 2 get copies when they reconnect, and at doubling intervals from 0.4 s on while nothing is decided.
+// Tick repeats the requests that this server has refused itself, because no report will show that.
 func (m *Monitor) Tick(now protocol.Time, out *protocol.Output) {
 	if now < m.Deadline() {
 		return
@@ -103,24 +89,6 @@ func (m *Monitor) Tick(now protocol.Time, out *protocol.Output) {
 		m.refusals.own = false
 		m.resend(now, m.server.Self.ID, Refused, out)
 	}
-	pending := !m.server.Frontend.Idle() || m.server.Proposer.Stats().InFlight > 0
-	due := m.stall.tick(m.server.List.Applied(), pending)
-	for _, l := range m.All() {
-		if due && !m.Measures(l) {
-			m.resend(now, l.ID, Refused, out)
-		}
-	}
-}
-
-// tick reports whether the peers that send no reports must get copies.
-func (s *stall) tick(applied protocol.Instance, pending bool) (due bool) {
-	if pending && s.applied == applied {
-		s.ticks++
-		return s.ticks > 1 && bits.OnesCount(s.ticks) == 1 // at doubling intervals
-	}
-	due = s.ticks > 1 // a leader of such a version drops Submits until it has caught up
-	*s = stall{applied: applied}
-	return due
 }
 
 // SendReports sends the reports that are due. describeHealth completes each of them.

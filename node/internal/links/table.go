@@ -17,8 +17,6 @@ type Config struct {
 	BodyBytes int    // maximum size of a message's body
 	// Sent returns the size of all messages to a peer so far. The code that counts them also sets LinkReport.Sent.
 	Sent func(protocol.NodeID) uint64
-	// Reports returns false if this server or the peer is known to run a version without reports.
-	Reports func(protocol.NodeID) bool
 }
 
 // Table has the links to all peers.
@@ -51,37 +49,25 @@ func (t *Table) To(id protocol.NodeID) *Link {
 	return nil
 }
 
-// Measures reports whether the figures of a link mean something. They do not if the peer
-// sends everything but reports, as a witness of version 1 does, whose version may be unknown.
-func (t *Table) Measures(l *Link) bool {
-	return t.Reports(l.ID) && (l.reported || l.disconnected || l.heardAt == 0)
-}
-
-// count must be called for every message from a peer, after it was handled.
-func (t *Table) count(now protocol.Time, from protocol.NodeID, bytes int) Loss {
+// Arrived must be called for every message from a peer, after it was handled.
+func (t *Table) Arrived(now protocol.Time, from protocol.NodeID, bytes int) {
 	l := t.To(from)
 	if l == nil {
-		return None
+		return
 	}
-	returned := l.Silent(now)
+	if returned := l.Silent(now); returned {
+		l.hurry()
+	}
 	l.next.Received += uint64(bytes)
 	l.heardAt = max(now, 1)
 	l.disconnected = false
-	switch {
-	case !returned:
-	case t.Reports(from):
-		l.hurry()
-	default:
-		return Lost // without reports, there is no better sign of a new connection
-	}
-	return None
 }
 
 // disconnected records that the connection from a peer has ended.
 func (t *Table) disconnected(id protocol.NodeID) {
 	if l := t.To(id); l != nil {
 		l.disconnected = true
-		l.reported = false
+		l.Last.Fit = false // the peer may restart, and send other messages before its first report
 	}
 }
 
@@ -124,7 +110,7 @@ func (t *Table) report(now protocol.Time, describe func(*protocol.LinkReport), o
 		t.reportAt = now.Add(Every)
 	}
 	for _, l := range t.links {
-		if (periodic || l.due) && t.Reports(l.ID) {
+		if periodic || l.due {
 			describe(t.send(now, l, out))
 		}
 		l.due = false

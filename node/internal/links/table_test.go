@@ -26,7 +26,7 @@ type pair struct {
 
 func newEnd(now protocol.Time, life uint64) *end {
 	e := new(end)
-	e.Config = Config{Life: life, Sent: func(protocol.NodeID) uint64 { return e.sent }, Reports: func(protocol.NodeID) bool { return true }}
+	e.Config = Config{Life: life, Sent: func(protocol.NodeID) uint64 { return e.sent }}
 	e.setPeers(now, []protocol.NodeID{1})
 	return e
 }
@@ -52,7 +52,7 @@ func (e *end) turn(now protocol.Time, other *end) {
 				e.losses = append(e.losses, loss)
 			}
 		}
-		e.count(now, 1, messageBytes)
+		e.Arrived(now, 1, messageBytes)
 	}
 	var out protocol.Output
 	e.report(now, func(*protocol.LinkReport) {}, &out)
@@ -118,14 +118,13 @@ func TestAQueuedReportIsNotTakenForARecentOne(t *testing.T) {
 	}
 }
 
-func TestAnEarlierVersionGetsNoReportsButCopiesWhenItReturns(t *testing.T) {
+func TestAPeerIsNotFitByAReportOfAnEarlierConnection(t *testing.T) {
 	p := newPair()
-	p.a.Reports = func(protocol.NodeID) bool { return false }
-	before := p.a.sent
-	p.pass(time.Second)
+	l := p.a.To(1)
+	l.Last.Fit = true
 	p.a.disconnected(1)
-	if first, second := p.a.count(p.now, 1, 1), p.a.count(p.now, 1, 1); first != Lost || second != None || p.a.sent != before {
-		t.Errorf("the losses are %v and %v, and %d bytes were sent", first, second, p.a.sent-before)
+	if p.a.Arrived(p.now, 1, messageBytes); l.Silent(p.now) || l.Last.Fit {
+		t.Errorf("silent: %v, fit: %v", l.Silent(p.now), l.Last.Fit)
 	}
 }
 

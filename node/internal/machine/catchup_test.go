@@ -8,7 +8,6 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/core/fetch"
-	"paxos/internal/core/version"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
@@ -195,26 +194,16 @@ func TestAListIsNotReplacedByOneThatItCannotContinue(t *testing.T) {
 	for i, value := range []protocol.Value{commands(1, 10), commands(2, 10), trim} {
 		trimmed.Apply(protocol.Instance(i+1), value, &protocol.Effects{})
 	}
-	for reason, c := range map[string]struct {
-		own     *list.State
-		version version.Number
-		donor   checkpointPeer
-	}{
-		"the peer has skipped a trim": {trimmed, version.Latest, newDonor(20, 10)},
-		"upgrade this program":        {list.New(list.Options{}), version.V1, checkpointPeer{through: 3, head: trimmed.AppendHead(nil)}},
-	} {
-		p := acceptorParts(t, acceptorPeer(1), acceptor.Restored{})
-		p.Version = c.version
-		p.Learner.Advance(c.own.Applied())
-		p.List = c.own
-		m := New(p)
-		fetchFor(m, c.donor)
-		if m.TakeInstall(1e9, storage.Position{}) != nil {
-			t.Errorf("%s: the checkpoint is installed", reason)
-		}
-		if err := m.CatchUp.TakeRejected(); err == nil || !strings.Contains(err.Error(), reason) {
-			t.Errorf("%s: the error is %v", reason, err)
-		}
+	p := acceptorParts(t, acceptorPeer(1), acceptor.Restored{})
+	p.Learner.Advance(trimmed.Applied())
+	p.List = trimmed
+	m := New(p)
+	fetchFor(m, newDonor(20, 10))
+	if m.TakeInstall(1e9, storage.Position{}) != nil {
+		t.Error("the checkpoint is installed")
+	}
+	if err := m.CatchUp.TakeRejected(); err == nil || !strings.Contains(err.Error(), "the peer has skipped a trim") {
+		t.Errorf("the error is %v", err)
 	}
 }
 

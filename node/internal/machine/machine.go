@@ -1,12 +1,10 @@
 package machine
 
 import (
-	"cmp"
 	"slices"
 
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
-	"paxos/internal/core/version"
 	"paxos/node/internal/catchup"
 	"paxos/node/internal/checkpoints"
 	"paxos/node/internal/compare"
@@ -25,7 +23,6 @@ import (
 
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(p Parts) *Machine {
-	p.Version = cmp.Or(p.Version, version.Latest)
 	m := &Machine{Parts: p}
 
 	// These constructors read no binding and no voter, and configure needs CatchUp and Links.
@@ -121,9 +118,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
 	m.Policy.BeginTurn(now)
-	if m.Version.Has(version.Comparisons) {
-		m.Comparer.Ask(now, m.Policy.CaughtUp(now), &m.out)
-	}
+	m.Comparer.Ask(now, m.Policy.CaughtUp(now), &m.out)
 	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
 	if m.Recovery.TakeGap() {

@@ -30,9 +30,9 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 	switch msg := msg.(type) {
 	// Messages for the cores, which a side protocol may refuse, answer, or pass on itself:
 	case *protocol.PreVote, *protocol.Prepare:
-		return m.maySkip(from, m.VotedVersion())
+		return !m.Features.Admits(from.Peer, &m.out)
 	case *protocol.Reconfigure:
-		return !m.mayReconfigure(from)
+		return !m.mayReconfigure(from.Peer)
 	case *protocol.Ask:
 		return m.interceptAsk(now, from, msg)
 	case *protocol.Submit:
@@ -94,9 +94,9 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 	if lacksChunks && needsChunks && a.Target == m.Self.Peer {
 		return true
 	}
-	refused := m.Retention.RefuseReplay(now, from, a) || a.Target == m.Self.Peer && m.maySkip(from, m.ClusterVersion())
-	if refused {
-		if awaitsAnswer := isServer && m.Links.Reports(from.ID); awaitsAnswer {
+	tooOld := a.Target == m.Self.Peer && !m.Features.Admits(from.Peer, &m.out)
+	if tooOld || m.Retention.RefuseReplay(now, from, a) {
+		if isServer { // the peer awaits an answer before it asks the next one
 			m.out.SendTo(from.Peer, &protocol.Decided{})
 		}
 		return true

@@ -11,18 +11,13 @@ import (
 func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.Message, bytes int) {
 	m.Step(now, from, msg)
 	if m.Links != nil {
-		m.Links.Arrived(now, from.ID, bytes, &m.out)
+		m.Links.Arrived(now, from.ID, bytes)
 		m.Policy.CompleteOffer(now, from.ID)
 	}
 }
 
 // Step passes a message to every part that it concerns: the gate, the side protocols, and the cores.
 func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	// A process that acts as an earlier version drops what that version cannot decode. Its own messages are never encoded.
-	if decoded := from == m.Self || m.Version.Decodes(msg); !decoded {
-		return
-	}
-
 	// The gate takes out the messages from a wrong store or cluster (rule 10).
 	if released := m.Gate.Hear(now, from, msg, &m.out); released != nil {
 		m.Step(now, from, released) // it arrived before msg

@@ -21,8 +21,7 @@ const (
 )
 
 // PingGauge is the gauge of a multicast proposer, which has no links to measure. A leader reports while it is clearly
-// slower than it was, and the others answer each report by pinging the acceptors. Earlier versions
-// know neither message, so both proposers and a majority of the acceptors must run version 3.
+// slower than it was, and the others answer each report by pinging the acceptors.
 type PingGauge struct {
 	Token     uint64 // random; it identifies this gauge's pings
 	BodyBytes int    // maximum size of a message's body

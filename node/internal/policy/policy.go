@@ -91,9 +91,6 @@ func (p *Policy) Hear(now protocol.Time, from protocol.Sender, msg protocol.Mess
 	case *protocol.Heartbeat:
 		if p.process.List.Applied() >= msg.Decided {
 			p.caughtUpAt = max(now, 1)
-			if p.process.Links != nil {
-				p.process.Links.CaughtUp(now, msg.Ballot, p.process.Out)
-			}
 		}
 	case *protocol.Accept:
 		if msg.Instance > p.process.List.Applied() {
@@ -271,8 +268,7 @@ func (p *Policy) successors(now protocol.Time) health.Successors {
 			s.Silent = p.process.Voters.Add(s.Silent, l.ID)
 		}
 		hasRoom := slices.ContainsFunc(followers, func(f proposer.Follower) bool { return f.ID == l.ID && !f.Low })
-		reportsNothing := !p.process.Links.Measures(l) && !l.Silent(now) && protocol.HasMember(p.process.FullVoters, l.ID) // an earlier version
-		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) || hasRoom && reportsNothing {
+		if (hasRoom || fitHasRoom) && p.reportsFit(now, l) {
 			s.WithRoom = cmp.Or(s.WithRoom, l.ID)
 		}
 	}
@@ -299,7 +295,7 @@ func (p *Policy) majorityIsFit(now protocol.Time) bool {
 }
 
 func (p *Policy) reportsFit(now protocol.Time, l *links.Link) bool {
-	return l.Last.Fit && !l.Silent(now) && p.process.Links.Measures(l)
+	return l.Last.Fit && !l.Silent(now)
 }
 
 // requestVote asks for this learner's promotion to a voter, if that is due.

@@ -6,7 +6,6 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/core/control"
-	"paxos/internal/core/version"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/learner"
 	"paxos/list"
@@ -31,7 +30,7 @@ func server(id protocol.NodeID) protocol.Sender {
 
 // newPolicy returns the policy of a list server.
 func newPolicy(t *testing.T, id protocol.NodeID, members list.Members) *Policy {
-	c := &cores.Set{Self: server(id), List: list.New(list.Options{Members: members}), Pins: new(protocol.StoreBindings), Version: version.Latest}
+	c := &cores.Set{Self: server(id), List: list.New(list.Options{Members: members}), Pins: new(protocol.StoreBindings)}
 	var err error
 	c.Acceptor, err = acceptor.New(acceptor.Config{Self: c.Self, Pins: c.Pins}, acceptor.Restored{})
 	ensure.NoError(t, err)
@@ -43,7 +42,7 @@ func newPolicy(t *testing.T, id protocol.NodeID, members list.Members) *Policy {
 		Recovery: lostvotes.New(lostvotes.Config{Cores: c}), CatchUp: install.New(install.Config{}), Space: space.NewLimiter(space.Process{Set: c}),
 		Out: new(protocol.Output),
 	}
-	table := &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }, Reports: func(protocol.NodeID) bool { return true }}}
+	table := &links.Table{Config: links.Config{Life: 1, Sent: func(protocol.NodeID) uint64 { return 0 }}}
 	p.Links = links.NewMonitor(table, links.Server{Set: c})
 	p.Links.Configure(reportedAt)
 	return New(p, Config{})
@@ -56,7 +55,7 @@ func firstOf(t *testing.T, voters ...protocol.Member) *Policy {
 func hearReport(p *Policy, from protocol.NodeID, roundTrip time.Duration, fit bool) {
 	report := &protocol.LinkReport{Life: 2, At: reportedAt, EchoLife: 1, Echo: reportedAt.Add(-roundTrip), Fit: fit}
 	p.process.Links.HearReport(reportedAt, server(from), report, protocol.Ballot{}, p.process.Out)
-	p.process.Links.Arrived(reportedAt, from, 1, p.process.Out)
+	p.process.Links.Arrived(reportedAt, from, 1)
 }
 
 func TestOnlyAFullMemberWithAVoteClaimsTheLeadershipAndSucceeds(t *testing.T) {

@@ -52,11 +52,7 @@ func (p *Policy) CompleteOffer(now protocol.Time, from protocol.NodeID) {
 	if link == nil || !p.offer.Open(now, p.process.Proposer.LeaderBallot()) || !protocol.HasMember(p.process.FullVoters, from) {
 		return
 	}
-	var last *protocol.LinkReport
-	if p.process.Links.Reports(from) {
-		last = &link.Last
-	}
-	if p.offer.TakenBy(from, last) {
+	if p.offer.TakenBy(from, &link.Last) {
 		p.HandOver(now, health.Requested, p.offer.Request.Target)
 	}
 }
@@ -71,11 +67,10 @@ var (
 func (p *Policy) CheckSuccessor(now protocol.Time, id protocol.NodeID) error {
 	fit := p.member.Fit(now)
 	if link := p.process.Links.To(id); link != nil {
-		reports := p.process.Links.Measures(link)
-		if link.Silent(now) && (reports || p.process.Leading()) { // an idle follower of an earlier version sends only to the leader
+		if link.Silent(now) {
 			return ErrSilent
 		}
-		fit = link.Last.Fit || !reports
+		fit = link.Last.Fit
 	}
 	if !fit {
 		return errUnfit

@@ -3,7 +3,7 @@ package retention
 import (
 	"time"
 
-	"paxos/internal/core/version"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -21,11 +21,11 @@ const (
 	newServersWithin = time.Minute
 )
 
-// RefuseReplay answers a process that would replay a list with trims or batches from its start, and reports whether the
-// request is such a one. That process must fetch a checkpoint instead: a new learner then prints no trimmed
-// value, and an earlier release, which would skip these commands, cannot read it.
+// RefuseReplay answers a process that would replay a list with trims, batches or notes from its start, and reports whether
+// the request is such a one. That process must fetch a checkpoint instead, so that a new learner prints no trimmed value.
 func (k *Keeper) RefuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
-	if a.Span.First != 1 || a.Target != k.cores.Self.Peer || k.cores.ClusterVersion() == version.V1 || !k.cores.KeepsEntries() {
+	onlyAppends := k.cores.List.Front() == list.Front{} && !k.cores.List.HasBatches()
+	if a.Span.First != 1 || a.Target != k.cores.Self.Peer || onlyAppends || !k.cores.KeepsEntries() {
 		return false
 	}
 	n := &k.newcomers

@@ -5,9 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/core/control"
 	"paxos/internal/core/meeting"
-	"paxos/internal/core/version"
 	"paxos/internal/folder/datadir"
 	"paxos/node/internal/features"
 	"paxos/protocol"
@@ -24,11 +22,6 @@ const (
 	repeatEvery = 5 * time.Second
 	// askEvery is the shortest interval between two questions to one peer.
 	askEvery = 50 * time.Millisecond
-	// witnessPatience is how long a witness of an unknown release may send other messages instead of an answer.
-	// One of version 1 does not even answer the question for its version.
-	witnessPatience = 2 * time.Second
-	// witnessElections is how many ballots a witness that has reported a later version may promise instead of an answer.
-	witnessElections = 3
 	// maxPeers bounds the peers that are remembered (rule 8). A forgotten one is asked again.
 	maxPeers = 4 * protocol.MaxAcceptors
 )
@@ -40,7 +33,6 @@ type Config struct {
 	Formatted bool   // the store was formatted at this start, so no peer has seen it
 	// Current returns the end of the durable log, and the promised round, which need not be durable yet.
 	Current  func() protocol.Progress
-	Witness  func() protocol.NodeID // returns 0 if there is none
 	Features *features.Table
 }
 
@@ -58,13 +50,9 @@ type Own struct {
 // peer is a voter or proposer that was heard.
 type peer struct {
 	protocol.Sender
-	checked     bool             // the store includes its sighting, or its release has none
+	checked     bool             // the store includes its sighting
 	reconnected bool             // it was checked on an earlier connection
-	asked       bool             // since it was last checked
-	firstAskAt  protocol.Time    // if asked
-	nextAskAt   protocol.Time    // the earliest time
-	round       uint64           // of its last Promise
-	elections   int              // the rounds that it has promised since it was asked, and last reported its version
+	nextAskAt   protocol.Time    // the earliest time of the next question
 	held        protocol.Message // its last message that waits for the check
 }
 
@@ -117,7 +105,7 @@ func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message
 	if out.Fatal != nil {
 		return nil
 	}
-	if !p.checked && !o.runsEarlierRelease(now, p, msg) {
+	if !p.checked {
 		o.ask(now, p, out)
 		return nil
 	}
@@ -126,37 +114,13 @@ func (o *Own) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message
 	return released
 }
 
-// runsEarlierRelease reports whether a message shows that its sender keeps no sightings.
-func (o *Own) runsEarlierRelease(now protocol.Time, p *peer, msg protocol.Message) bool {
-	if answer, ok := control.Decode(p.ID, msg).(control.VersionAnswer); ok {
-		p.elections = 0
-		return !answer.Reports[p.ID].Runs.Has(version.Sightings)
-	}
-	if !p.asked || p.ID != o.cfg.Witness() {
-		return false
-	}
-	// Silence alone may mean that the witness hears nothing. But it has heard each ballot that it
-	// promises, and the questions between two ballots travel over the same connection.
-	if promise, ok := msg.(*protocol.Promise); ok && promise.Ballot.Round > p.round && promise.Ballot.Round == o.cfg.Current().Round {
-		p.round = promise.Ballot.Round
-		if p.elections++; p.elections == witnessElections {
-			o.cfg.Features.Hear(now, p.Peer, version.Report{Runs: version.V1})
-		}
-	}
-	return now.Sub(p.firstAskAt) >= witnessPatience && !o.cfg.Features.Reports()[p.ID].Runs.Has(version.Sightings)
-}
-
 func (o *Own) ask(now protocol.Time, p *peer, out *protocol.Output) {
 	if now < p.nextAskAt {
 		return
 	}
-	if !p.asked {
-		p.asked = true
-		p.firstAskAt = now
-	}
 	p.nextAskAt = now.Add(askEvery)
 	out.SendTo(p.Peer, &protocol.ProgressReport{Asked: p.Peer, Life: o.cfg.Life, Began: o.began})
-	out.SendTo(p.Peer, o.cfg.Features.Question(p.Peer)) // an earlier release answers only this
+	out.SendTo(p.Peer, o.cfg.Features.Question(p.Peer)) // a process that is too old answers only this, and is then logged
 }
 
 // Holds reports whether a message of another process must wait for the check, and then keeps it.

@@ -34,7 +34,7 @@ func at(round, segment, offset uint64) protocol.Progress {
 func started(began, reached protocol.Progress) *Own {
 	current := began
 	o := NewOwn(Config{Self: self, Life: life, Features: features.NewTable(self.Peer, latest, nil, nil),
-		Current: func() protocol.Progress { return current }, Witness: func() protocol.NodeID { return witness.ID }})
+		Current: func() protocol.Progress { return current }})
 	current = reached
 	return o
 }
@@ -77,19 +77,19 @@ func TestOnlyTheRightAnswerEndsTheWait(t *testing.T) {
 		msg  protocol.Message
 		ends bool
 	}{
-		{"an earlier release", other, runs(version.V2), true},
-		{"the features of this release", other, runs(version.Latest), false},
+		{"the answer", other, answer(0, protocol.Progress{}), true},
+		{"the version of a release without sightings", other, runs(2), false},
+		{"the version of this release", other, runs(version.Latest), false},
 		{"an answer to an earlier life", other, &protocol.ProgressSeen{Life: earlierLife, Seen: protocol.Sighting{Store: self.Store}}, false},
 		{"an answer to another store", other, &protocol.ProgressSeen{Life: life}, false},
 		{"no answer", other, prepare, false},
-		{"no answer of a witness", witness, prepare, true},
 	} {
 		o := started(at(1, 1, 1), at(1, 1, 1))
 		var out protocol.Output
 		if o.Hear(0, c.from, prepare, &out); !o.Holds(c.from, prepare) {
 			t.Errorf("%s: there is no wait", c.name)
 		}
-		if o.Hear(protocol.Time(witnessPatience), c.from, c.msg, &out); o.Holds(c.from, prepare) == c.ends {
+		if o.Hear(protocol.Time(time.Hour), c.from, c.msg, &out); o.Holds(c.from, prepare) == c.ends {
 			t.Errorf("%s: ends the wait: %v, want %v", c.name, !c.ends, c.ends)
 		}
 	}
@@ -115,16 +115,6 @@ func TestACopyCannotReplaceTheSightingThatShowsIt(t *testing.T) {
 	s.Step(self, &protocol.ProgressReport{Life: life, Began: at(5, 2, 100), Reached: at(6, 2, 300)}, &out)
 	if s.TakeUnsaved() != nil || len(out.Now) != 1 || *out.Now[0].Msg.(*protocol.ProgressSeen) != *seen {
 		t.Errorf("sightings %v, sent %v", s.list, out.Now)
-	}
-}
-
-func TestAWitnessOfThisReleaseIsAlwaysWaitedFor(t *testing.T) {
-	o := started(at(1, 1, 1), at(1, 1, 1))
-	o.cfg.Features = features.NewTable(self.Peer, latest, nil, control.EncodeReports(version.Reports{witness.ID: latest}))
-	var out protocol.Output
-	o.Hear(0, witness, prepare, &out)
-	if o.Hear(protocol.Time(time.Hour), witness, prepare, &out); !o.Holds(witness, prepare) {
-		t.Error("its silence has ended the wait")
 	}
 }
 

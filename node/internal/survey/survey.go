@@ -9,7 +9,6 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/list"
-	"paxos/node/internal/features"
 	"paxos/proposer"
 	"paxos/protocol"
 )
@@ -201,10 +200,8 @@ func (s *Survey) Members() (list.Members, bool) {
 	return s.replica.list.Members(), best.ID != 0 && s.replica.list.Applied() >= best.Applied
 }
 
-// Versions returns the cluster's version, which is valid if the members are known, and the reports of the acceptors.
-func (s *Survey) Versions() (version.Number, version.Reports) {
-	return features.ClusterVersion(s.replica.list), s.versions
-}
+// Versions returns the reports of the acceptors.
+func (s *Survey) Versions() version.Reports { return s.versions }
 
 // Complete reports whether the leader and all members have answered.
 func (s *Survey) Complete() bool {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/core/health"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
@@ -84,6 +86,14 @@ func PolicyText(p listclient.Retention) string {
 		return "keep everything"
 	}
 	return "at most " + strings.Join(limits, ", ")
+}
+
+// ProblemText describes the condition of a member that has answered, and does not count as healthy.
+func ProblemText(c health.Condition) string {
+	if c == "" {
+		return "this member reports no condition, so its disk may hang unnoticed; upgrade it"
+	}
+	return cmp.Or(c.Problem(), fmt.Sprintf("condition %q", c))
 }
 
 // RedundancyLine returns the line of a status that states how many more voters may fail.

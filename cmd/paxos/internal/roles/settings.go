@@ -55,7 +55,6 @@ type Flags struct {
 	checkpoint int
 	reserve    int64 // for acceptors and learners
 	scrub      cli.ScrubFlag
-	hold       cli.HoldFlag // for acceptors
 }
 
 func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
@@ -78,7 +77,6 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	}
 	if role == protocol.RoleAcceptor {
 		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
-		f.hold.Register(cmd)
 	}
 	if reserve, ok := defaultReserves[role]; ok {
 		cli.ReserveVar(cmd, &f.reserve, reserve.Bytes)
@@ -233,7 +231,7 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
-		HoldVersion: int(s.flags.hold), ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)),
+		ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)),
 	})
 	if errors.As(err, new(*cli.Failure)) {
 		return err

@@ -1,7 +1,6 @@
 package roles
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,12 +101,14 @@ type acceptorStatus struct {
 	Role      string             `json:"role"`
 	Applied   *protocol.Instance `json:"applied,omitempty"` // nil: it does not answer
 	Error     string             `json:"error,omitempty"`
-	Condition node.Condition     `json:"condition,omitempty"` // empty before release 0.5
+	Condition node.Condition     `json:"condition,omitempty"`
+
+	reported bool // Condition is its answer, even if it is empty
 }
 
-// sick reports whether a member has reported that it cannot do its part.
+// sick reports whether a member has answered with a condition in which the cluster cannot count on it.
 func (a acceptorStatus) sick() bool {
-	return a.Role != roleNonMember && a.Condition != "" && !health.Dependable(a.Condition)
+	return a.Role != roleNonMember && a.reported && !health.Dependable(a.Condition)
 }
 
 // The values of acceptorStatus.Role.
@@ -145,7 +146,8 @@ func newStatus(found node.Status, configured []protocol.NodeID) *Status {
 		s.Versions = append(s.Versions, listclient.MemberVersion(m))
 	}
 	for _, id := range slices.Sorted(maps.Keys(roles)) {
-		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id], Condition: found.Conditions[id]}
+		a := acceptorStatus{ID: id, Role: roles[id], Applied: applied[id]}
+		a.Condition, a.reported = found.Conditions[id]
 		if a.Applied == nil {
 			a.Error = "no answer"
 		}
@@ -244,7 +246,7 @@ func (s *Status) WriteText(out io.Writer) error {
 	}
 	for _, a := range s.Acceptors {
 		if a.sick() && (s.Leader != 0 || a.Condition != health.CutOff) { // without a leader, all are
-			fmt.Fprintf(t, "Acceptor %s: %s.\n", a.ID, cmp.Or(a.Condition.Problem(), fmt.Sprintf("condition %q", a.Condition)))
+			fmt.Fprintf(t, "Acceptor %s: %s.\n", a.ID, cli.ProblemText(a.Condition))
 		}
 	}
 	fmt.Fprint(t, versions.Lines(protocol.RoleAcceptor))

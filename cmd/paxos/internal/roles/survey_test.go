@@ -25,12 +25,11 @@ func TestAStatusExplainsWhatItFound(t *testing.T) {
 2         voter       yes      2,000    0      1
 4         voter       no       -        -      -
 leader: none
-The features in use need version 2 or later.
-Upgrade acceptor 2: it runs version 1, and cannot catch up.
+Upgrade acceptor 2: it has last reported version 1, but the cluster needs 3.
 no majority: no answer from 1 of 2 voters; start them`: {
 			Followers:      answers,
 			Members:        []node.Member{{ID: 2, Voter: true}, {ID: 4, Voter: true}},
-			ClusterVersion: 2,
+			ClusterVersion: 3,
 			Versions:       []node.MemberVersion{{ID: 2, Version: 1, TooOld: true}},
 		},
 		`3         unknown  no       -        -
@@ -109,7 +108,7 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 
 func TestASickAcceptorUsesUpTheRedundancy(t *testing.T) {
 	for condition, want := range map[node.Condition]string{
-		"":           "3 of 3; 1 more may fail.", // an earlier release
+		"":           "2 of 3; 0 more may fail.\nAcceptor 3: this member reports no condition", // release 0.4
 		"disk_hangs": "2 of 3; 0 more may fail.\nAcceptor 3: the disk hangs",
 	} {
 		s := newStatus(node.Status{

@@ -43,7 +43,7 @@ or a plus sign: 007 is the number 7. To keep the zeros, use --string.
 With --if-length N the value is appended only if the list has exactly N values.
 Otherwise the command prints the length in its error, and exits with code 3.
 
-An integer without these flags is sent in a request that older servers also support.
+An integer without these flags is sent to /proposer/client-request, without a session.
 It is repeated only if no server has accepted it: if the response is lost, the
 outcome is unknown. In all other cases the request is repeated, also at other
 servers, until it is answered, and the value is appended exactly once.`,

@@ -27,6 +27,10 @@ func flagsFromEnvironment(cmd *cobra.Command) error {
 			errs = append(errs, fmt.Errorf("%s: not possible as a variable, because it would apply to every start; use --%s for the first one", name, flag))
 		}
 	}
+	// Other unknown variables cause only a warning. But an operator who has set this one counts on a way back.
+	if name := cli.VariableOf("hold-version"); cmp.Or(os.Getenv(name), "0") != "0" {
+		errs = append(errs, fmt.Errorf("%s: this release has no version holds; unset the variable, which gives up the way back to the held version", name))
+	}
 	return cmp.Or(errors.Join(errs...), cli.FlagsFromEnvironment(cmd, func(*pflag.Flag) bool { return true }))
 }
 

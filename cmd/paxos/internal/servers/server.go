@@ -45,7 +45,6 @@ type serverFlags struct {
 	reserve     int64
 	priority    uint32
 	scrub       cli.ScrubFlag
-	hold        cli.HoldFlag
 	maxValue    cli.MaxValue
 
 	reservePercent int // 0 if --reserve was given
@@ -142,7 +141,6 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
 	f.scrub.Register(cmd)
-	f.hold.Register(cmd)
 	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
 	flags.DurationVar(&f.drain, "drain", 0, "before a stop, fail /readyz but serve requests for this `DURATION`, so that load balancers notice")
 	f.security.register(cmd)
@@ -346,8 +344,8 @@ func (s *listServer) engineOptions() engine.Options {
 		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Listener: s.first, Log: s.log,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
-		HoldVersion: int(s.flags.hold), AutoRebuild: s.flags.autoRebuild,
-		GetTokens: s.live.peerTokens, Insecure: s.security.insecure,
+		AutoRebuild: s.flags.autoRebuild,
+		GetTokens:   s.live.peerTokens, Insecure: s.security.insecure,
 	}
 	if s.joinAt != "" {
 		o.Join = true

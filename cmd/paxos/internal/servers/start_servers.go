@@ -27,7 +27,6 @@ type startServersFlags struct {
 	restart   bool
 	reserve   int64
 	maxValue  cli.MaxValue
-	hold      cli.HoldFlag
 	security  securityFlags
 }
 
@@ -76,7 +75,6 @@ and its exit code is returned; with --restart it is started again.`,
 	flags.BoolVar(&f.restart, "restart", false, "restart a server that exited by itself, after 0.2 to 10 s")
 	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
 	f.maxValue.Register(cmd, "")
-	f.hold.Register(cmd)
 	f.security.register(cmd)
 	flags.String("log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+cli.EnvLogLevel+"; default info)")
 	flags.Bool("log-json", false, "make the servers log in JSON, one object per line")

@@ -75,11 +75,10 @@ An acceptor that does not answer has "error" in place of "applied". The leader i
 is none.
 
 A member's version is a number for the features that its release knows. The cluster version is
-the one that the features in use need, 1 in a new cluster. If it exceeds 1, the members' versions
-differ or a member has --hold-version, both tables get the column VERSION, and lines below name the
-cluster version, the members that are too old to catch up, and those with a hold. In JSON these
-are "cluster_version":1 and "versions":[{"id":1,"version":3,"hold":1,"too_old":false}], even if
-the table omits them. List servers report versions only if one of them has version 3 or later.`,
+the lowest one that a member can run. If a member has reported another version than 3, both tables
+get the column VERSION, and a line below names each member that is too old. In JSON these are
+"cluster_version":3 and "versions":[{"id":1,"version":3,"too_old":false}], even if the table
+omits them.`,
 		Example: `  paxos status servers
   paxos status 127.0.0.1:5001 --watch
   paxos status servers --json

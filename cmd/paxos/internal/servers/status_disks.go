@@ -75,11 +75,7 @@ func (d voterDisks) stopAppends() bool { return d.usable < d.majority && d.low+l
 
 // stoppedAppends explains why disks keep appends from succeeding, if they do.
 func (v *ClusterView) stoppedAppends(d voterDisks) (text string) {
-	leader := v.leaderStatus()
 	switch {
-	case leader.Full && leader.Condition == "" && !d.stopAppends():
-		text = "Appends are refused, because a leader before release 0.5 refuses them if any disk is nearly full: " +
-			"let an upgraded server with disk space lead (paxos leader transfer FILE --to ID).\n"
 	case slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.Status != nil && s.Status.Full && !s.Status.Removed }):
 		text = "Appends are refused, because no majority of the voters runs and has disk space.\n"
 	case d.stopAppends():

@@ -35,9 +35,9 @@ func TestTheStatusWarnsOfAnOnlyCopy(t *testing.T) {
 
 func TestTheStatusShowsDamageAndRepairs(t *testing.T) {
 	v := ClusterView{Servers: []ServerView{
-		{ID: 1, Status: &listclient.Status{ID: 1, Integrity: listclient.Integrity{ScrubbedAt: time.Now().Add(time.Hour), Repairs: 1234}}}, // its clock is ahead
-		{ID: 2, Status: &listclient.Status{ID: 2, Integrity: listclient.Integrity{Recovering: true, Problem: "votes may be lost"}}},
-		{ID: 3, Status: &listclient.Status{ID: 3, Integrity: listclient.Integrity{Damaged: 1, Problem: "chunk 7 is damaged"}}},
+		{ID: 1, Status: &listclient.Status{ID: 1, Condition: "ok", Integrity: listclient.Integrity{ScrubbedAt: time.Now().Add(time.Hour), Repairs: 1234}}}, // its clock is ahead
+		{ID: 2, Status: &listclient.Status{ID: 2, Condition: "recovering", Integrity: listclient.Integrity{Recovering: true, Problem: "votes may be lost"}}},
+		{ID: 3, Status: &listclient.Status{ID: 3, Condition: "ok", Integrity: listclient.Integrity{Damaged: 1, Problem: "chunk 7 is damaged"}}},
 	}}
 	var out strings.Builder
 	ok(t, v.WriteText(&out))
@@ -117,13 +117,13 @@ func TestTheStatusNamesAWrongTokenAndNoRepair(t *testing.T) {
 
 func TestTheStatusListsOnlyBadLinks(t *testing.T) {
 	v := ClusterView{Servers: []ServerView{
-		{ID: 1, Status: &listclient.Status{Peers: []listclient.Peer{
+		{ID: 1, Status: &listclient.Status{Condition: "ok", Peers: []listclient.Peer{
 			{ID: 2, Connected: true, Bad: true, RoundTripMillis: 2500, BacklogBytes: 900},
 			{ID: 3, Connected: true, RoundTripMillis: 300, BacklogBytes: 900},
 			{ID: 4, Bad: true},
 		}}},
-		{ID: 2, Status: &listclient.Status{Peers: []listclient.Peer{{ID: 3, QueuedBytes: 70}}}}, // an earlier release
-		{ID: 3, Status: &listclient.Status{}},
+		{ID: 2, Status: &listclient.Status{Condition: "ok", Peers: []listclient.Peer{{ID: 3, BacklogBytes: 70}}}},
+		{ID: 3, Status: &listclient.Status{Condition: "ok"}},
 		{ID: 4, Error: "connection refused"},
 		{ID: 5, Status: &listclient.Status{Removed: true, Peers: []listclient.Peer{{ID: 1, Bad: true}}}},
 	}}

@@ -62,7 +62,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 		} else if s.sick() && v.unlisted(s) {
 			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
 		} else if c := s.condition(); s.sick() && !explained(c, disks) && !s.gains() && !awaitsData {
-			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, c.Problem()))
+			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, cli.ProblemText(c)))
 		}
 		if c := s.Status.CatchUp; c != nil {
 			report := progress.Report{Percent: c.Percent, Left: time.Duration(c.LeftMillis) * time.Millisecond}
@@ -75,13 +75,12 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 			fmt.Fprintf(&warnings, "The disk of server %s may have the only copy of older values: keep it, and start or replace the other full server.\n", s.ID)
 		}
 	}
-	warnings.WriteString(v.unreported())
 	_, err := io.WriteString(out, warnings.String())
 	return err
 }
 
 // sameTokens is the remedy for servers that refuse each other's token.
-const sameTokens = "give all servers the same token files; while some run release 0.7 or earlier, start the others with --insecure"
+const sameTokens = "give all servers the same token files; if some send none until they are upgraded, start the others with --insecure"
 
 // badLinks returns a line for each link that a member reports as bad.
 func (v *ClusterView) badLinks() (text string) {
@@ -102,8 +101,7 @@ func (v *ClusterView) badLinks() (text string) {
 			default:
 				continue
 			}
-			backlog := max(p.BacklogBytes, p.QueuedBytes) // earlier releases report only the queue
-			text += fmt.Sprintf("Bad link from server %s to %s: %s, backlog %s.\n", s.ID, p.ID, state, cli.BytesText(backlog))
+			text += fmt.Sprintf("Bad link from server %s to %s: %s, backlog %s.\n", s.ID, p.ID, state, cli.BytesText(p.BacklogBytes))
 		}
 	}
 	return text
@@ -112,20 +110,6 @@ func (v *ClusterView) badLinks() (text string) {
 // runs reports whether a server has answered, and is still a member.
 func (v *ClusterView) runs(id protocol.NodeID) bool {
 	return slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.ID == id && s.Status != nil && !s.Status.Removed })
-}
-
-// unreported names the members that count as healthy only because their release reports no condition.
-func (v *ClusterView) unreported() string {
-	var ids []string
-	for _, s := range v.Servers {
-		if s.Status != nil && s.Status.Condition == "" && health.Dependable(s.condition()) {
-			ids = append(ids, s.ID.String())
-		}
-	}
-	if v.Leader == 0 || ids == nil { // without a leader, none are counted
-		return ""
-	}
-	return fmt.Sprintf("Servers before release 0.5 do not report their condition, so their disks may hang unnoticed: %s.\n", strings.Join(ids, ", "))
 }
 
 // explained reports whether other lines cover a condition. Without a majority that stores

@@ -204,12 +204,8 @@ func (e queryError) Error() string {
 
 func (e queryError) Unwrap() error { return e.server.cause }
 
-// condition returns what a server that has answered reports, or for an earlier release what follows from its status.
-func (s *ServerView) condition() health.Condition {
-	st := s.Status
-	vitals := health.Vitals{Removed: st.Removed, Recovering: st.Integrity.Recovering, Leaderless: st.Leader == 0, Stale: st.Stale(), MaxStale: health.MaxStale}
-	return cmp.Or(health.Condition(st.Condition), vitals.Condition())
-}
+// condition returns what a server that has answered reports.
+func (s *ServerView) condition() health.Condition { return health.Condition(s.Status.Condition) }
 
 // foreign reports whether the ids of a server contradict those of the leader.
 func (v *ClusterView) foreign(s ServerView) bool {

@@ -1,7 +1,6 @@
 package servers
 
 import (
-	"paxos/internal/core/version"
 	"paxos/server/listclient"
 )
 
@@ -9,7 +8,7 @@ import (
 func (v *ClusterView) mergeVersions() {
 	for _, s := range v.Servers {
 		if s.Status != nil {
-			v.ClusterVersion = max(v.ClusterVersion, s.Status.ClusterVersion) // the others are behind
+			v.ClusterVersion = max(v.ClusterVersion, s.Status.ClusterVersion)
 		}
 	}
 	for _, s := range v.Servers {
@@ -31,8 +30,6 @@ func (v *ClusterView) versionOf(s ServerView) (lowest listclient.MemberVersion, 
 			case m.ID != s.ID:
 			case m.ID == reporter.ID:
 				return m, true
-			case s.Status != nil && s.Status.ClusterVersion == 0 && m.Version >= int(version.V3):
-				// The report is from before a downgrade: the status of version 3 has the cluster's version.
 			case !known || m.Version < lowest.Version:
 				lowest = m
 				known = true

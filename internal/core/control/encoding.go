@@ -14,21 +14,21 @@ import (
 
 // Released builds depend on every number in this file.
 const (
-	// No list has these chunks. A release that does not know their meaning answers that it lacks them.
+	// No list has these chunks.
 	probeChunk   = 1 << 60
 	versionChunk = 1<<60 + 1
 	floorChunk   = 1<<60 + 2
 	healthChunk  = 1<<60 + 3
 	sickChunk    = 1<<60 + 4
 	voteChunk    = 1<<60 + 5
-	// A witness of an earlier release answers no Fetch, but every PreVote.
+	// The acceptor of a witness answers every PreVote.
 	witnessProbeRound = 1
 	// Proposers hear the answers to a roll call, but count only those for their own round.
 	rollCallRound = math.MaxUint64
 	// A page that begins after all instances is not part of any promise.
 	bindingsPage = math.MaxUint64
 	// NotesEpoch is that of EnableNotes: a first policy that keeps everything has no other purpose.
-	// Version 1 refuses a store that has had a policy.
+	// It is stored, in logs and in heads.
 	NotesEpoch = 1
 )
 
@@ -64,8 +64,7 @@ func (m SickLeader) Encode() protocol.Message {
 	return wholeChunk(sickChunk, binary.LittleEndian.AppendUint64(b, uint64(m.Silent)))
 }
 
-// Encode implements Message. Earlier releases ignore a Fetch for another process,
-// whereas they would take a Piece for the progress of a transfer.
+// Encode implements Message. The target is the sender, so no receiver takes it for a request.
 func (m VoteToLeader) Encode() protocol.Message {
 	return &protocol.Fetch{Target: m.Leader, Kind: protocol.BlobChunk, Number: voteChunk, Length: 1}
 }
@@ -163,8 +162,8 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 	switch {
 	case m.Kind == protocol.BlobChunk && m.Number == versionChunk:
 		reports := DecodeReports(m.Data)
-		if _, reported := reports[from]; !reported { // it lacks the chunk
-			reports[from] = version.Report{Runs: version.V1}
+		if _, reported := reports[from]; !reported { // it takes the question for that of a chunk, which it lacks
+			reports[from] = version.Report{Runs: 1}
 		}
 		return VersionAnswer{Reports: reports}
 	case m.Kind == protocol.BlobChunk && m.Number == healthChunk:
@@ -180,45 +179,37 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 	return nil
 }
 
-// A report is one byte. Version 2 knows the first three bits, so it obeys a hold, and passes the others on
-// unchanged. The remaining bits are for later versions, which count as version 3 here.
+// A report is one byte. Stores keep those of all versions. The remaining bits are for later versions, which count as version 3 here.
 const (
-	permitsRetention = 1 << iota
-	permitsBatches
-	permitsNotes
-	permitsFounding
-	runsV3
+	noMachine = 0b00011
+	runsV2    = 0b00100 // or a later version
+	runsV3    = 0b11000 // or a later version; one of the two bits suffices in a report that is read
 )
 
 func encodeReport(r version.Report) (bits byte) {
-	set := func(bit byte, on bool) {
-		if on {
-			bits |= bit
-		}
+	switch {
+	case r.Runs < 2:
+		return 0
+	case r.Runs == 2:
+		bits = runsV2
+	default:
+		bits = runsV2 | runsV3
 	}
-	set(permitsRetention, r.Permits(version.Retention))
-	set(permitsBatches, r.Permits(version.Batches))
-	set(permitsNotes, r.Permits(version.Notes))
-	set(permitsFounding, r.Permits(version.Founding))
-	set(runsV3, r.Runs >= version.V3)
+	if !r.Machine {
+		bits |= noMachine
+	}
 	return bits
 }
 
-// decodeReport cannot restore Machine for a process that permits only version 1, where it has no effect.
 func decodeReport(bits byte) version.Report {
-	permitted := version.V1
+	machine := bits&noMachine == 0
 	switch {
-	case bits&permitsFounding != 0:
-		permitted = version.V3
-	case bits&permitsNotes != 0:
-		permitted = version.V2
+	case bits&runsV3 != 0:
+		return version.Report{Runs: 3, Machine: machine}
+	case bits&runsV2 != 0:
+		return version.Report{Runs: 2, Machine: machine}
 	}
-	r := version.Report{Runs: permitted, Machine: permitted > version.V1 && bits&permitsRetention == 0}
-	if bits&runsV3 != 0 && permitted < version.V3 {
-		r.Runs = version.V3
-		r.Hold = permitted
-	}
-	return r
+	return version.Report{Runs: 1}
 }
 
 // EncodeReports returns the id (4 bytes) and the report of each process, as in a VersionAnswer and in a store.

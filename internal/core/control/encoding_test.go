@@ -69,7 +69,7 @@ func TestOrdinaryMessagesAreNotControlMessages(t *testing.T) {
 
 func TestAProcessThatLacksTheChunkRunsVersion1(t *testing.T) {
 	got := Decode(3, &protocol.Piece{Kind: protocol.BlobChunk, Number: versionChunk})
-	if want := (VersionAnswer{Reports: version.Reports{3: {Runs: version.V1}}}); !reflect.DeepEqual(got, want) {
+	if want := (VersionAnswer{Reports: version.Reports{3: {Runs: 1}}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -81,9 +81,6 @@ func TestReportsHaveTheEncodingsOfTheReleases(t *testing.T) {
 		4:  {Runs: 2, Machine: true},
 		31: {Runs: 3},
 		28: {Runs: 3, Machine: true},
-		16: {Runs: 3, Hold: 1},
-		23: {Runs: 3, Hold: 2},
-		20: {Runs: 3, Hold: 2, Machine: true},
 	} {
 		if encodeReport(r) != bits || decodeReport(bits) != r {
 			t.Errorf("%+v is encoded as %d, and %d decoded as %+v", r, encodeReport(r), bits, decodeReport(bits))
@@ -91,17 +88,17 @@ func TestReportsHaveTheEncodingsOfTheReleases(t *testing.T) {
 	}
 }
 
-func TestTheLatestVersionHasAnEncodingForEachHold(t *testing.T) {
-	for hold := range version.Latest {
-		r := version.Report{Runs: version.Latest, Hold: hold}
-		if got := decodeReport(encodeReport(r)); got != r {
-			t.Errorf("%+v arrives as %+v", r, got)
+// Stores keep these. The first one does not show whether there is a machine, so it must not permit a trim.
+func TestTheReportOfAMemberWithAHoldHasVersion3(t *testing.T) {
+	for bits, r := range map[byte]version.Report{16: {Runs: 3, Machine: true}, 20: {Runs: 3, Machine: true}, 23: {Runs: 3}} {
+		if got := decodeReport(bits); got != r {
+			t.Errorf("%d is decoded as %+v", bits, got)
 		}
 	}
 }
 
 func TestPackageProtocolListsEveryMessage(t *testing.T) {
-	source, err := os.ReadFile("compat.go")
+	source, err := os.ReadFile("encoding.go")
 	if err != nil {
 		t.Fatal(err)
 	}
