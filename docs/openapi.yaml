@@ -284,7 +284,7 @@ paths:
     post:
       operationId: trim
       summary: Drop the values before an index. It needs the admin token, if there is one.
-      description: It can be repeated safely. 409 conflict if the index exceeds the length, or a member must be upgraded or holds the cluster at version 1.
+      description: It can be repeated safely. 409 conflict if the index exceeds the length, or before the first trim if a member has a state machine, is too old, or has never run.
       parameters:
         - $ref: "#/components/parameters/timeout"
         - $ref: "#/components/parameters/cluster"
@@ -329,7 +329,7 @@ paths:
       summary: Replace the whole policy. It needs the admin token, if there is one.
       description: >
         The response to a GET can be posted back: first is ignored, but must not be the only field.
-        409 conflict if a member must be upgraded or holds the cluster at version 1.
+        409 conflict before the first trim or policy if a member has a state machine, is too old, or has never run.
       parameters:
         - $ref: "#/components/parameters/timeout"
         - $ref: "#/components/parameters/cluster"
@@ -444,7 +444,6 @@ paths:
                       properties:
                         id: {type: integer, format: int64}
                         version: {type: integer, format: int64, description: of its release}
-                        hold: {type: integer, format: int64, description: "the lower version at which it holds the cluster; absent: none"}
                         too_old: {type: boolean, description: it cannot catch up until it is upgraded}
                   integrity:
                     type: object

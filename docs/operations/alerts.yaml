@@ -82,7 +82,7 @@ groups:
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} hears no leader"}
       - alert: PaxosLeaderChanges
-        expr: (increase(paxos_leader_failures_total[15m]) or increase(paxos_leader_changes_total[15m])) > 5
+        expr: increase(paxos_leader_failures_total[15m]) > 5
         labels: {severity: ticket}
         annotations: {summary: "{{ $labels.instance }} sees one leader after the other"}
       - alert: PaxosSlowSync

@@ -186,12 +186,11 @@ tests:
           - exp_labels: {severity: ticket, job: paxos-a}
             exp_annotations: {summary: "paxos-a: a voter runs, but the leader does not hear it"}
 
-  - name: planned hand-overs at n1, failed leaders at n2, and an earlier release at n3
+  - name: planned hand-overs at n1, and failed leaders at n2
     interval: 1m
     input_series:
       - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n1"}', values: '0+1x15'}
       - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n2"}', values: '0+1x15'}
-      - {series: 'paxos_leader_changes_total{job="paxos-a", instance="n3"}', values: '0+1x15'}
       - {series: 'paxos_leader_failures_total{job="paxos-a", instance="n1"}', values: '0x15'}
       - {series: 'paxos_leader_failures_total{job="paxos-a", instance="n2"}', values: '0+1x15'}
     alert_rule_test:
@@ -200,8 +199,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: paxos-a, instance: n2}
             exp_annotations: {summary: "n2 sees one leader after the other"}
-          - exp_labels: {severity: ticket, job: paxos-a, instance: n3}
-            exp_annotations: {summary: "n3 sees one leader after the other"}
 
   - name: one is down, and another one leads
     interval: 15s

@@ -2,64 +2,13 @@ package manual
 
 import (
 	"io/fs"
-	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
-
-	"paxos/internal/lab/testutil/doctest"
 )
-
-// releasedPaths are the pages and sections that the messages, help texts and alerts of releases 0.1 to 0.3 cite,
-// each with its place in the manual, relative to docs.
-var releasedPaths = map[string]string{
-	"docs/engine.md":                     "library/engine.md",
-	"docs/engine.md, Images":             "reference/engine.md#images",
-	"docs/engine.md, Large commands":     "reference/engine.md#large-commands",
-	"docs/http-api.md":                   "reference/http-api.md",
-	"docs/maelstrom.md":                  "internals/maelstrom.md",
-	"docs/metrics.md":                    "reference/metrics.md",
-	"docs/operations.md":                 "servers/operations.md",
-	"docs/recovery.md":                   "reference/recovery.md",
-	"docs/recovery.md, A host's journal": "reference/recovery.md#a-hosts-journal",
-	"docs/recovery.md, Wiped stores":     "reference/recovery.md#wiped-stores",
-	"docs/retention.md":                  "servers/retention.md",
-	"docs/simulator.md":                  "internals/simulator.md",
-	"docs/torture.md":                    "internals/torture.md",
-}
-
-// oldPathsPage has the table that leads from releasedPaths to the text. No other page may cite them.
-const oldPathsPage = "docs/reference/upgrade-old.md"
-
-// oldPathRow matches a row of that table: the old path, and the text and target of the link to the new one.
-var oldPathRow = regexp.MustCompile("(?m)^\\| `(docs/[^`]+)` \\| \\[([^]]+)\\]\\(([^)]+)\\)")
-
-func TestPathsThatReleasesCiteLeadOn(t *testing.T) {
-	all, page := pages(t), &doctest.Page{Path: oldPathsPage}
-	missing := maps.Clone(releasedPaths)
-	for _, m := range oldPathRow.FindAllStringSubmatch(read(t, oldPathsPage), -1) {
-		old, text, target := m[1], m[2], m[3]
-		want, ok := missing[old]
-		if !ok {
-			t.Errorf("%s: the row for %q is a duplicate, or is not in releasedPaths", oldPathsPage, old)
-			continue
-		}
-		delete(missing, old)
-		if text != want || path.Join(path.Dir(oldPathsPage), target) != "docs/"+want {
-			t.Errorf("%s: the row for %q has [%s](%s), want a link to %s", oldPathsPage, old, text, target, want)
-		}
-		if err := doctest.CheckLink(root(t), all, page, doctest.Link{Target: target}); err != nil {
-			t.Errorf("the row for %q: %v", old, err)
-		}
-	}
-	for old := range missing {
-		t.Errorf("%s has no row for %q", oldPathsPage, old)
-	}
-}
 
 // cited matches the path of a page, and the name of a section after it: (docs/reference/recovery.md, Wiped stores).
 // After a word and a slash, "docs/" belongs to the address of another site.
@@ -70,9 +19,6 @@ func TestPagesThatTheSourceCitesAreThere(t *testing.T) {
 	found := 0
 	for _, file := range sourceFiles(t) {
 		text := read(t, file)
-		if file == oldPathsPage {
-			text = oldPathRow.ReplaceAllString(text, "")
-		}
 		for _, m := range cited.FindAllStringSubmatch(text, -1) {
 			found++
 			name, section := m[1], m[2]

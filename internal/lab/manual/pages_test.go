@@ -112,9 +112,6 @@ func testCode(t *testing.T) string {
 func TestTheFilesThatTheBookNamesAreThere(t *testing.T) {
 	for _, p := range pages(t) {
 		for i, line := range p.Lines {
-			if p.Path == oldPathsPage {
-				line = oldPathRow.ReplaceAllString(line, "")
-			}
 			for _, m := range fileName.FindAllStringSubmatch(line, -1) {
 				if _, err := os.Stat(filepath.Join(root(t), filepath.FromSlash(m[1]))); err != nil {
 					t.Errorf("%s:%d: there is no file %s", p.Path, i+1, m[1])
