@@ -33,8 +33,8 @@ func (e *Engine) authorizePeer(r *http.Request) error {
 	return e.members.Admit(r)
 }
 
-// lacksCard reports whether a member connects without a card, which is the only sign of a release that is too old. Both
-// sides log the refusal. The transport refuses, and explains, a request that names no member, and one between a node and a Host.
+// lacksCard reports whether a member connects without a card, which is the only sign of a release that is too old.
+// The transport refuses, and explains, a request that names no member, and one between a node and a Host.
 func lacksCard(r *http.Request) bool {
 	return r.Header.Get(discovery.SenderHeader) != "" && r.Header.Get(discovery.CardHeader) == "" && r.Header.Get(groupsHeader) == ""
 }

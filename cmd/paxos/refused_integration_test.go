@@ -50,18 +50,22 @@ func hasRemedy(t *testing.T, log string) bool {
 func TestAServerOfRelease03IsRefusedUntilItIsUpgraded(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
-	s := serve(t, servers.Options{Binary: buildRelease(t, release03)})
+	release := buildRelease(t, release03)
+	s := serve(t, servers.Options{Binary: release})
 	s.appendLines(1, 3)
 	for i := 1; i <= 2; i++ {
 		ok(t, s.Process(i).Stop())
 		s.startWith(i, thisProgram)
-		s.until("both sides to log the remedy", func() bool { return hasRemedy(t, s.LogPath(i)) && hasRemedy(t, s.LogPath(3)) })
+		s.until("the remedy", func() bool { return hasRemedy(t, s.LogPath(i)) })
 	}
+	ok(t, s.Process(3).Stop())
+	s.startWith(3, release) // it logs only the first error of an outage
+	s.until("the remedy at the refused server", func() bool { return hasRemedy(t, s.LogPath(3)) })
 	s.awaitList(1, numbers(1, 3))
 	s.paxos("append", s.Address(1), "4", "--timeout", "60")
 	_, status, _ := call(t, "", "status", s.File())
 	contains(t, status, "Healthy voters: 2 of 3")
-	contains(t, status, "Upgrade server 3")
+	contains(t, status, "Server 3: this member reports no condition")
 
 	ok(t, s.Process(2).Stop())
 	if code, _, _ := call(t, "", "append", s.Address(1), "--string", "x", "--if-length", "0", "--timeout", "2"); code != cli.ExitFailed {
