@@ -38,7 +38,7 @@ func (s *State) Failed(id protocol.SessionID, seq protocol.Seq) (values uint64, 
 
 // applyPart applies a part of a batch, whose block ends at offset end of the value.
 func (s *State) applyPart(r protocol.Run, end int, e *protocol.Effects) {
-	// The first one needs a checkpoint, like a trim.
+	// The first one needs a checkpoint, like a trim: a store with this head is refused by earlier releases.
 	e.Retained = e.Retained || !s.hasBatches
 	s.hasBatches = true
 	held := s.staged

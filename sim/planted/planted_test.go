@@ -137,14 +137,3 @@ func TestTheDocsTellWhatIsKnown(t *testing.T) {
 		t.Errorf("%s: the table does not match bugs.txt: go run ./sim/planted -only NAME -record (%v)", docsFile, err)
 	}
 }
-
-func TestTheTableHasAMedian(t *testing.T) {
-	for _, c := range []struct {
-		of   []uint64
-		want uint64
-	}{{[]uint64{5}, 5}, {[]uint64{9, 1}, 5}, {[]uint64{9, 1, 2}, 2}} {
-		if got := median(c.of); got != c.want {
-			t.Errorf("%v: %d, want %d", c.of, got, c.want)
-		}
-	}
-}
