@@ -65,7 +65,7 @@ func TestAServerOfRelease03IsRefusedUntilItIsUpgraded(t *testing.T) {
 	s.paxos("append", s.Address(1), "4", "--timeout", "60")
 	_, status, _ := call(t, "", "status", s.File())
 	contains(t, status, "Healthy voters: 2 of 3")
-	contains(t, status, "Server 3: this member reports no condition")
+	contains(t, status, "Server 3 runs release 0.3 or earlier")
 
 	ok(t, s.Process(2).Stop())
 	if code, _, _ := call(t, "", "append", s.Address(1), "--string", "x", "--if-length", "0", "--timeout", "2"); code != cli.ExitFailed {

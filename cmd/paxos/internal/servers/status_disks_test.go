@@ -22,7 +22,7 @@ func TestStatusGivesOnlyAdviceThatApplies(t *testing.T) {
 		"refuses": func(s *ServerView) { s.Status.Full = true },
 		"removed": func(s *ServerView) { s.Status.Removed = true },
 		"deposed": func(s *ServerView) { s.Status.Leads = false },
-		"old":     func(s *ServerView) { s.Status.Condition = "" },
+		"old":     func(s *ServerView) { s.Status.Condition, s.Status.ClusterVersion = "", 1 },
 		"hung":    func(s *ServerView) { s.Status.Condition = "disk_hangs" },
 		"behind":  func(s *ServerView) { s.Status.Condition = "behind" },
 		"slow":    func(s *ServerView) { s.Status.Condition = "slow" },

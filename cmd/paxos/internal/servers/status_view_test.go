@@ -12,10 +12,10 @@ import (
 
 func TestStatusCountsOnlyVotersThatCanDoTheirPart(t *testing.T) {
 	for want, change := range map[string]func(v []ServerView){
-		"3 of 3; 1 more may fail.\n":                                           func([]ServerView) {},
-		"2 of 3; 0 more may fail.\n":                                           func(v []ServerView) { v[1].Status = nil },
-		"2 of 3; 0 more may fail.\nServer 2: the disk hangs":                   func(v []ServerView) { v[1].Status.Condition = "disk_hangs" },
-		"2 of 3; 0 more may fail.\nServer 2: this member reports no condition": func(v []ServerView) { v[1].Status.Condition = "" }, // release 0.4
+		"3 of 3; 1 more may fail.\n":                                     func([]ServerView) {},
+		"2 of 3; 0 more may fail.\n":                                     func(v []ServerView) { v[1].Status = nil },
+		"2 of 3; 0 more may fail.\nServer 2: the disk hangs":             func(v []ServerView) { v[1].Status.Condition = "disk_hangs" },
+		"2 of 3; 0 more may fail.\nServer 2 runs release 0.3 or earlier": func(v []ServerView) { v[1].Status.Condition = "" },
 		"2 of 3; 0 more may fail.\nServer 2 is catching up: 40 % done, about 1m30s left.\n": func(v []ServerView) {
 			v[1].Status.Condition = "behind"
 			v[1].Status.CatchUp = &listclient.CatchUp{Percent: 40, LeftMillis: 90_000}
