@@ -24,6 +24,7 @@ func TestAnAnswerMustContinueTheOwnMembers(t *testing.T) {
 	}{
 		"unchanged":                     {grown, 5, members(2, 3), true},
 		"removed":                       {grown, 6, members(3), true},
+		"outdated":                      {grown, 4, members(2, 3), false},
 		"founded again":                 {grown, 0, members(1), false},
 		"founded again, and changed":    {grown, 9, members(1, 7), false},
 		"founded again during the join": {joining, 0, members(1), false},

@@ -131,6 +131,9 @@ func TestAServerMayHaveAMachineUntilItsPresentConnectionDeniesThat(t *testing.T)
 	want(false, "a report without one")
 	table.Disconnected(2)
 	want(true, "the end of the connection")
+	if table.MayHaveMachine(server(1)) || table.MayHaveMachine(protocol.Peer{Role: protocol.RoleAcceptor, ID: 2}) {
+		t.Error("the process itself, or an acceptor, would never get to change the members")
+	}
 }
 
 func TestATableIsBounded(t *testing.T) {
