@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/core/control"
@@ -103,20 +104,29 @@ func TestRolesOfRelease03AreRefusedUntilTheyAreUpgraded(t *testing.T) {
 
 	startOld(protocol.RoleAcceptor, 3)
 	awaitRefusal("acceptor")
-	ok(t, r.Process(protocol.RoleProposer, 1).Stop())
-	startOld(protocol.RoleProposer, 2)
-	awaitRefusal("proposer")
-	ok(t, r.Process(protocol.RoleProposer, 2).Stop())
-	r.start(protocol.RoleProposer, 2)
-
-	ok(t, r.Process(protocol.RoleAcceptor, 2).Stop())
-	r.submit(numbers(6, 10)) // its votes count
 	ok(t, r.Process(protocol.RoleAcceptor, 3).Stop())
+	r.submit(numbers(6, 8))
+	startOld(protocol.RoleAcceptor, 3)
+	ok(t, r.Process(protocol.RoleAcceptor, 2).Stop())
+	r.submit(numbers(9, 10)) // its votes count
+	time.Sleep(time.Second)  // it would have caught up by then
+	ok(t, r.Process(protocol.RoleAcceptor, 3).Stop())
+	if _, got, _ := call(t, "", "export", r.DataDir(protocol.RoleAcceptor, 3)); strings.Contains(got, "6\n") {
+		t.Errorf("the refused acceptor has fetched values that it had missed: %q", got)
+	}
 	r.start(protocol.RoleAcceptor, 3)
 	waitOutput(t, "the upgraded acceptor to catch up", func() bool {
 		_, got, _ := call(t, "", "export", r.DataDir(protocol.RoleAcceptor, 3))
 		return got == numbers(1, 10)
 	}, r.Check)
+
+	r.start(protocol.RoleAcceptor, 2)
+	ok(t, r.Process(protocol.RoleProposer, 1).Stop())
+	startOld(protocol.RoleProposer, 2)
+	awaitRefusal("proposer")
+	ok(t, r.Process(protocol.RoleProposer, 2).Stop())
+	r.start(protocol.RoleProposer, 2)
+	r.submit(numbers(11, 11))
 }
 
 // savedVersions returns the versions that the file features of a store remembers.
