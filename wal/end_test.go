@@ -101,6 +101,28 @@ func TestALostEndIsRefused(t *testing.T) {
 	}
 }
 
+// A power failure in Close can tear the recorded end, or leave an earlier one, although the marker of the close is durable.
+func TestOpenRecordsTheEndThatACleanCloseHasLost(t *testing.T) {
+	for _, torn := range []bool{false, true} {
+		mem := newMem(t, 1)
+		l, _, _ := open(t, mem, Position{})
+		commit(t, l, "first")
+		earlier := readFile(t, mem, endPath(l.dir))
+		ends := tenBatches(t, l)
+		must(t, l.Close())
+		if torn {
+			clear(earlier)
+		}
+		writeFile(t, mem, endPath(l.dir), earlier)
+		l, _, _ = open(t, mem, Position{})
+		must(t, l.Close())
+		spoil(t, mem, segmentPath(1), func(data []byte) []byte { clear(data[ends[3].Offset:]); return data })
+		if _, records, _, err := tryOpen(options(mem), Position{}); !errors.Is(err, ErrCorrupt) {
+			t.Errorf("torn: %v: opened with %d of 11 records: %v", torn, len(records), err)
+		}
+	}
+}
+
 func salvage(o Options, from Position) (*Log, []string, error) {
 	var records []string
 	l, err := Salvage(o, from, func(_ Position, _ uint8, payload []byte) error {

@@ -146,7 +146,10 @@ func (l *Log) recover(o Options, from Position, replay Replay) (Report, error) {
 	if err == nil {
 		err = l.removeLeftovers(f, before)
 	}
-	if err == nil && !rc.report.Clean { // the caller may rely on a last batch that was never acknowledged
+	// The caller may rely on a last batch that was never acknowledged. After a clean close, the recorded
+	// end lacks only the marker, unless a power failure has torn it or left an earlier one.
+	beforeMarker := Position{Segment: rc.report.End.Segment, Offset: rc.report.End.Offset - markerBytes}
+	if err == nil && (!rc.report.Clean || rc.recorded.Less(beforeMarker)) {
 		err = l.recordEnd(rc.report.End)
 	}
 	if err != nil {
