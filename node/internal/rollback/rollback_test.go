@@ -17,8 +17,8 @@ func server(id protocol.NodeID) protocol.Sender {
 }
 
 var (
-	latest               = version.Report{Runs: version.Latest}
-	self, other, witness = server(1), server(2), server(3)
+	latest      = version.Report{Runs: version.Latest}
+	self, other = server(1), server(2)
 
 	bindings = []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}
 	prepare  = &protocol.Prepare{Pins: bindings}
