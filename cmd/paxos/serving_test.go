@@ -152,17 +152,20 @@ func (s serving) log(i int) string {
 func serveWithPatientFollowers(t *testing.T) serving {
 	t.Helper()
 	s := serve(t, servers.Options{})
-	for i := 2; i <= 3; i++ {
-		ok(t, s.Restart(i, "--election-timeout", "1h"))
-		ok(t, s.Wait(s.ctx, "it to follow", func() bool { return s.Ready(s.ctx, i) }))
-	}
-	ok(t, s.Wait(s.ctx, "server 1 to lead", func() bool {
+	firstLeads := func() bool {
 		if s.Leader(s.ctx) == 1 {
 			return true
 		}
 		call(t, "", "leader", "transfer", s.File(), "--to", "1", "--timeout", "5")
 		return false
-	}))
+	}
+	// The restarts must cause no election: after a candidacy that has timed out, patient followers would deny each pre-vote for the hour.
+	ok(t, s.Wait(s.ctx, "server 1 to lead", firstLeads))
+	for i := 2; i <= 3; i++ {
+		ok(t, s.Restart(i, "--election-timeout", "1h"))
+		ok(t, s.Wait(s.ctx, "it to follow", func() bool { return s.Ready(s.ctx, i) }))
+	}
+	ok(t, s.Wait(s.ctx, "server 1 to lead", firstLeads))
 	return s
 }
 
