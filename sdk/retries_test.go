@@ -55,6 +55,8 @@ func deadIdleConnectionsAreNotTriedInTurn(w *world) {
 }
 
 func aShortDeadlineReachesTheSecondServer(w *world) {
+	w.throughWire()
+	w.gets(appends("1"), "0") // a runtime loads its HTTP client at the first request, which on a busy machine takes much of the deadline
 	frozen := w.listen("127.0.0.1:0").Addr().String()
 	for _, r := range []request{appends("1"), length, reads(0, 0), trims(0)} {
 		second := w.newWire()
