@@ -1,4 +1,3 @@
-// Package ctxtime has a sleep that a context can end.
 package ctxtime
 
 import (

@@ -1,4 +1,3 @@
-// Package stats has the median, for the reports of measurements.
 package stats
 
 import (

@@ -1,4 +1,3 @@
-// Package setup replaces the helpers of a release's Examples that use packages which users do not import.
 package setup
 
 import (

@@ -1,0 +1,2 @@
+// Package ctxtime has a sleep that a context can end.
+package ctxtime

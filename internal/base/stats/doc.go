@@ -1,0 +1,2 @@
+// Package stats has the median, for the reports of measurements.
+package stats
