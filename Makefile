@@ -53,7 +53,7 @@ integration: ## both tiers of tests; those that need root or another program are
 
 # A simulation runs in one goroutine. The tests of enginetest run several at a time.
 race: ## all tests but those of the simulator with the race detector, some of them with fewer cases
-	go test -race -tags integration -count=1 -timeout 90m $$(go list -tags integration ./... | grep -vx paxos/sim)
+	go test -race -tags integration -count=1 -timeout 90m $$(go list -tags integration ./... | grep -vx paxos/internal/lab/sim)
 
 check: ## what must pass before a change lands: .ci/run; needs root
 	bash .ci/run
@@ -72,31 +72,32 @@ bench: ## run all benchmarks
 
 # COMPARE_OUTPUT writes the plots and the page. Each comparison rewrites only its own sections.
 # COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 5"`.
-COMPARE_OUTPUT = --plots ../docs/comparison --page ../docs/reference/performance.md
+COMPARE_OUTPUT = --plots ../../../docs/comparison --page ../../../docs/reference/performance.md
 
 compare: ## run the next six targets in turn, even if one fails; needs root and about 80 minutes
 	$(MAKE) -k -j1 compare-single compare-writes compare-readers compare-bulk compare-long compare-wal
 
 compare-single: ## measure one write at a time beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the page
-	cd bench && go run . single --congestion reno --out ../docs/comparison/single.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . single --congestion reno --out ../../../docs/comparison/single.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-writes: ## measure many writes at once and fail-over beside the same systems, and rewrite the page
-	cd bench && go run . --congestion reno --out ../docs/comparison/result.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . --congestion reno --out ../../../docs/comparison/result.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-readers: ## measure readers and crowds beside NATS and etcd, and rewrite the page
-	cd bench && go run . readers --congestion reno --out ../docs/comparison/readers.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . readers --congestion reno --out ../../../docs/comparison/readers.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-bulk: ## measure catching up beside NATS and etcd, and backup, restore and import, and rewrite the page; needs 20 GB of disk space
-	cd bench && go run . bulk --congestion reno --out ../docs/comparison/bulk.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . bulk --congestion reno --out ../../../docs/comparison/bulk.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-long: ## measure the list servers at full load over minutes, and rewrite the page; needs up to 120 GB of disk space
-	cd bench && go run . long --congestion reno --out ../docs/comparison/long.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . long --congestion reno --out ../../../docs/comparison/long.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-wal: ## measure package wal beside raft-wal, tidwall/wal, etcd's WAL and a plain file, and rewrite the page
-	cd bench && go run . wal --out ../docs/comparison/wal.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+	cd internal/lab/compare && go run . wal --out ../../../docs/comparison/wal.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-check: ## build, vet and test that module (without NATS), and have a short look at ours and two peers
-	cd bench && go vet -tags integration ./... && go test -tags integration -vet=off ./... && \
+compare-check: ## vet and test that module (without NATS) and examples/raftfsm, and have a short look at ours and two peers
+	cd examples/raftfsm && go vet ./... && go test -vet=off ./...
+	cd internal/lab/compare && go vet -tags integration ./... && go test -tags integration -vet=off ./... && \
 	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null && \
 	go run . readers --quick --phase 100ms --warmup 50ms --limit 2m --systems paxos-servers --list-mb 1 --watchers 20 --connections 64 >/dev/null && \
 	go run . single --conditions host --rounds 1 --phase 100ms --limit 2m --systems paxos-servers >/dev/null && \

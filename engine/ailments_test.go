@@ -14,7 +14,7 @@ import (
 	"paxos/engine"
 	"paxos/engine/metrics"
 	"paxos/internal/lab/ailment"
-	nodemetrics "paxos/node/metrics"
+	nodemetrics "paxos/internal/node/metrics"
 )
 
 func TestAilments(t *testing.T) {

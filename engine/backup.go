@@ -8,12 +8,12 @@ import (
 	"net/http"
 	"time"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
+	"paxos/internal/folder/backup"
 	"paxos/internal/sys/httpx/browser"
 	"paxos/internal/sys/httpx/response"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/recovery/backup"
 	"paxos/storage"
 )
 
@@ -23,7 +23,7 @@ import (
 // blocked, and memory use is constant. What Backup reads is not deleted meanwhile: until
 // it ends, the disk holds one more image and the commands since.
 //
-// The file format is that of package recovery/backup: "paxos restore FILE DIR
+// The file format is that of package internal/folder/backup: "paxos restore FILE DIR
 // --new-cluster" creates a node's store from it, and nothing in it can vote. The
 // output is a backup only if the error is nil; backup.Verify checks a file.
 //

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/backup"
 	"paxos/internal/lab/testbed"
-	"paxos/recovery/backup"
 	"paxos/server/listclient"
 )
 

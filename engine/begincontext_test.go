@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 )
 
 // ordered starts a node whose machine returns the difference between each

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/notes"

@@ -63,7 +63,7 @@
 // A node replaces damaged commands and images with the copies of its peers while it runs. A machine
 // that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
 //
-// Package engine/internal/apply passes the list to the machine and keeps the images. Package
+// Package internal/apply passes the list to the machine and keeps the images. Package
 // internal/peers/discovery finds a node's identity and the other members. Package
 // paxos/internal/core/notes has the replicated time, term and metadata.
 //

@@ -8,10 +8,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/core/notes"
+	"paxos/internal/node"
 	"paxos/internal/peers/discovery"
-	"paxos/node"
 	"paxos/protocol"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/server"
+	"paxos/internal/server"
 	"paxos/storage"
 )
 

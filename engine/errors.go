@@ -4,11 +4,11 @@ import (
 	"errors"
 
 	"paxos/acceptor"
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/core/large"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/node"
 	"paxos/internal/peers/discovery"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/recovery/backup"
+	"paxos/internal/folder/backup"
 )
 
 // A node can be backed up while it is running.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/core/notes"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/testutil/compat"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/config"
-	"paxos/recovery"
 )
 
 // format1Command returns the n-th command in the fixture's store. Every 500th is long.

@@ -21,8 +21,8 @@ import (
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
+	"paxos/internal/transport/shared"
 	"paxos/storage"
-	"paxos/transport/shared"
 	"paxos/wal"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/peers/discovery"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/platform"
-	"paxos/recovery"
 	"paxos/storage"
 	"paxos/wal"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/recovery"
 	"paxos/internal/sys/config"
-	"paxos/recovery"
 )
 
 // restoreGroup stops a node, and replaces its store by a backup, as paxos restore --new-cluster --cluster-name does.

@@ -12,7 +12,7 @@ import (
 
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // A command of more than MaxCommand bytes consists of several entries of the list. The sender stores

@@ -3,7 +3,7 @@ package engine
 import (
 	"context"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // Leader is the current leader, as far as a node knows. Every node

@@ -7,8 +7,8 @@ import (
 
 	"paxos/internal/core/large"
 	"paxos/internal/core/section"
+	"paxos/internal/node"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
 )
 

@@ -3,7 +3,7 @@ package engine
 import (
 	"context"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // AppendAtomic appends payloads at consecutive indexes, or none of them; see node.Server.AppendAtomic.

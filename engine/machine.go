@@ -4,7 +4,7 @@ import (
 	"io"
 	"time"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 )
 
 // Machine is the caller's replicated state machine: it defines what the commands do. Every node

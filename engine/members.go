@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
+	"paxos/internal/transport/stream"
 	"paxos/protocol"
-	"paxos/transport/stream"
 )
 
 // NodeID is the number of a node in the cluster, from 1.
@@ -67,7 +67,7 @@ type Member = node.Member
 //	Network    counters of the connections
 //	Drops      received messages that were dropped, by reason
 //
-// "go doc paxos/node Status" shows their types.
+// "go doc paxos/internal/node Status" shows their types.
 type Status = node.Status
 
 // Condition is ConditionOK, or names why a node cannot do its part. It is a string; docs/reference/servers.md
@@ -77,10 +77,10 @@ type Condition = node.Condition
 // ConditionOK is the Condition of a node that can do its part.
 const ConditionOK = node.ConditionOK
 
-// Figures contains the metrics of a node; "go doc paxos/node Figures" lists them.
+// Figures contains the metrics of a node; "go doc paxos/internal/node Figures" lists them.
 type Figures = node.Figures
 
-// PeerStatus describes the connection to another node; "go doc paxos/transport/stream PeerStatus" lists its fields.
+// PeerStatus describes the connection to another node; "go doc paxos/internal/transport/stream PeerStatus" lists its fields.
 type PeerStatus = stream.PeerStatus
 
 // Timing contains the intervals of heartbeats and elections. Its fields are:

@@ -16,7 +16,7 @@ import (
 
 	"paxos/internal/core/notes"
 	"paxos/internal/lab/testutil/compat"
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

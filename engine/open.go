@@ -6,14 +6,14 @@ import (
 	"fmt"
 	"net/http"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
+	"paxos/internal/node"
 	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
+	"paxos/internal/transport"
+	"paxos/internal/transport/stream"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
-	"paxos/transport"
-	"paxos/transport/stream"
 )
 
 // creation is how an attempt creates the store if the folder has none.

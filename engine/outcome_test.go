@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/peers/discovery"
 	"paxos/list"
 	"paxos/protocol"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // Propose applies a command, once, on the machines of all nodes, and returns the

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"

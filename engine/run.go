@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/engine/internal/apply"
+	"paxos/internal/apply"
 )
 
 // onMembers is called by the node's loop when the members or the seeds have changed.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/peers/sleep"
-	"paxos/transport/shared"
+	"paxos/internal/transport/shared"
+	"paxos/internal/transport/sleep"
 )
 
 // sleeps reports whether all nodes sleep.

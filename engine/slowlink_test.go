@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/node"
+	"paxos/internal/node"
 
 	"github.com/hashicorp/go-hclog"
 )

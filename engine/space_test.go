@@ -15,8 +15,8 @@ import (
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/size"
-	"paxos/node"
-	"paxos/recovery"
+	"paxos/internal/node"
+	"paxos/internal/recovery"
 )
 
 const testReserve = 16 << 20

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/sim"
+	"paxos/internal/lab/sim"
 )
 
 var (

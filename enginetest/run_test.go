@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"paxos/engine"
+	"paxos/internal/lab/sim"
 	"paxos/internal/lab/testutil/race"
 	"paxos/internal/lab/testutil/size"
-	"paxos/sim"
 )
 
 // store counts the occurrences of each word. Its fields enable mistakes.

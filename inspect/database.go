@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/pages"
 	"paxos/storage"
 	"paxos/storage/kv"
-	"paxos/storage/kv/pages"
 )
 
 // maxHeadBytes is far more than the head of a list takes. Longer values are not read.

@@ -21,7 +21,7 @@
 // # Implementation
 //
 // The log is read by the code that recovers it (wal.Check, wal.Inspect). The database is
-// read by a separate reader of bbolt's pages (storage/kv/pages), because bbolt would
+// read by a separate reader of bbolt's pages (internal/folder/pages), because bbolt would
 // wait for its lock and panic on damage. The values are checked by the same code of
 // packages storage, list and protocol that the node uses.
 //

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/lab/testutil/size"
 	"paxos/storage"
-	"paxos/storage/kv/pages"
 	"paxos/wal"
 )
 

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
 	"paxos/storage"
-	"paxos/storage/kv/pages"
 	"paxos/vfs"
 )
 

@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/storage/kv/pages"
 	"paxos/wal"
 )
 

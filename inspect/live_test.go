@@ -16,10 +16,10 @@ import (
 
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
-	"paxos/node"
+	"paxos/internal/node"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/transport/memory"
 	"paxos/wal"
 )
 

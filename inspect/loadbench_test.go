@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/base/stats"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // loopEnv names a directory that a second process of this program verifies repeatedly.

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/pages"
 	"paxos/storage"
 	"paxos/storage/kv"
-	"paxos/storage/kv/pages"
 )
 
 // OpenSaved is storage.OpenSaved for this folder, but takes no lock, and also works while the node runs. Afterwards,

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
-	"paxos/storage/kv/pages"
 	"paxos/wal"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"paxos/internal/base/histogram"
+	"paxos/internal/folder/pages"
 	"paxos/protocol"
-	"paxos/storage/kv/pages"
 	"paxos/wal"
 )
 

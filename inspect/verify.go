@@ -11,11 +11,11 @@ import (
 	"strings"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/pages"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/storage/kv"
-	"paxos/storage/kv/pages"
 	"paxos/vfs"
 	"paxos/wal"
 )

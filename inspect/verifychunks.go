@@ -7,10 +7,10 @@ import (
 	"sync"
 
 	"paxos/internal/base/ahead"
+	"paxos/internal/folder/pages"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/storage/kv/pages"
 )
 
 // largeBytes is the maximum size of chunks that are decoded concurrently. Larger

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/pages"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/storage/kv/pages"
 	"paxos/wal"
 )
 

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/node"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"

@@ -54,7 +54,7 @@ type PinAnswer struct {
 	Version int               `json:"version"` // PinVersion
 	Process int               `json:"pid"`
 	Store   string            `json:"store"`
-	Meta    []byte            `json:"meta"` // of the database; see package storage/kv/pages
+	Meta    []byte            `json:"meta"` // of the database; see package internal/folder/pages
 	Durable Position          `json:"durable"`
 	Applied protocol.Instance `json:"applied,omitempty"` // the process had applied at least this instance
 	Error   string            `json:"error,omitempty"`   // why the process did not pin the store

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"paxos/internal/node"
+	"paxos/internal/server"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
-	"paxos/server"
 )
 
 // envBroken is an environment variable that breaks the list servers run by this test

@@ -19,9 +19,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/recovery"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/recovery"
 	"paxos/storage"
 )
 

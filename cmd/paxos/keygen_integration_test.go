@@ -14,10 +14,10 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/config"
+	"paxos/internal/transport"
+	"paxos/internal/transport/multicast"
+	"paxos/internal/transport/sealed"
 	"paxos/protocol"
-	"paxos/transport"
-	"paxos/transport/multicast"
-	"paxos/transport/sealed"
 )
 
 // attacker is a process on the same network that has everything but the

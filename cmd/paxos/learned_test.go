@@ -10,8 +10,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/recovery"
 	"paxos/protocol"
-	"paxos/recovery"
 )
 
 func TestTheFoldersOfRolesHaveTheirValuesWhileRunningAndAfterAKill(t *testing.T) {

@@ -22,10 +22,10 @@ import (
 	"paxos/cmd/paxos/internal/store"
 	"paxos/inspect"
 	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/sim"
 	"paxos/internal/lab/torture"
+	"paxos/internal/server"
 	"paxos/internal/sys/system"
-	"paxos/server"
-	"paxos/sim"
 )
 
 func main() { production().main() }

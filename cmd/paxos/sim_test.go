@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/lab"
-	"paxos/sim"
+	"paxos/internal/lab/sim"
 )
 
 func TestTheSimulatorRefusesWhatItCannotRun(t *testing.T) {

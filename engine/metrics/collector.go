@@ -4,9 +4,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
+	"paxos/internal/node"
+	"paxos/internal/node/metrics"
 	"paxos/internal/peers/reach"
-	"paxos/node"
-	"paxos/node/metrics"
 )
 
 // NewCollector returns a collector for the metrics of an engine's node and

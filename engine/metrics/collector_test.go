@@ -14,7 +14,7 @@ import (
 	"paxos/engine"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/node/metrics"
+	"paxos/internal/node/metrics"
 )
 
 // must ends the test if an error is not nil.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 func TestLinksIncludeTheStateOfTheConnections(t *testing.T) {

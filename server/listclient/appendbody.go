@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"paxos/server/internal/jsonscan"
+	"paxos/internal/server/jsonscan"
 	"paxos/server/value"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 	"paxos/server/value"
 )

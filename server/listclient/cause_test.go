@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/node"
+	"paxos/internal/node"
+	"paxos/internal/server/servertest"
 	"paxos/protocol"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

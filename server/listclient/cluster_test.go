@@ -11,11 +11,11 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/node"
+	"paxos/internal/node"
+	"paxos/internal/server"
+	"paxos/internal/server/servertest"
 	"paxos/protocol"
-	"paxos/server"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
+	"paxos/internal/server"
+	"paxos/internal/server/servertest"
 	"paxos/protocol"
-	"paxos/server"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

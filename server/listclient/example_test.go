@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"paxos/server"
+	"paxos/internal/server"
+	"paxos/internal/server/servertest"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

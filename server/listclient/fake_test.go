@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/server/internal/jsonscan"
+	"paxos/internal/server/jsonscan"
 )
 
 // fake is a cluster in memory with the HTTP API. Each fakeServer is one of its servers.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
-	"paxos/server/internal/jsonscan"
+	"paxos/internal/server/jsonscan"
 	"paxos/server/value"
 )
 

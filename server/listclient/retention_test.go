@@ -9,10 +9,10 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/node"
+	"paxos/internal/server/servertest"
 	"paxos/list"
-	"paxos/node"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/node"
-	"paxos/server"
+	"paxos/internal/node"
+	"paxos/internal/server"
+	"paxos/internal/server/servertest"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
+	"paxos/internal/server/servertest"
 	"paxos/server/listclient"
-	"paxos/server/servertest"
 	"paxos/server/value"
 )
 

@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/pages"
 	"paxos/internal/lab/testutil/size"
-	"paxos/storage/kv/pages"
 )
 
 func key(n int) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

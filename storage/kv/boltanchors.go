@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"paxos/internal/folder/diskread"
-	"paxos/storage/kv/pages"
+	"paxos/internal/folder/pages"
 )
 
 // The meta pages and the free list are on the path to no key, so no read of a value shows their damage. But

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/storage/kv/pages"
+	"paxos/internal/folder/pages"
 )
 
 // wantRepair checks that Check reports one repair, and that the file is whole after it.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
-	"paxos/storage/kv/pages"
 )
 
 // bbolt checks its two meta pages and trusts all others. Damage mostly causes panics, which

@@ -12,7 +12,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"paxos/storage/kv/pages"
+	"paxos/internal/folder/pages"
 )
 
 // If damage puts a branch page among the leaves of a tree, it may lead back to the root. bbolt

@@ -10,7 +10,7 @@ import (
 	"runtime/debug"
 	"testing"
 
-	"paxos/storage/kv/pages"
+	"paxos/internal/folder/pages"
 )
 
 // wideKey returns a long key, so that few keys make a tree of three levels.

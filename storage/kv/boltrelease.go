@@ -9,8 +9,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
-	"paxos/storage/kv/pages"
 )
 
 // bbolt reuses free pages but never shrinks its file. Release punches holes into them instead.

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
-	"paxos/storage/kv/pages"
 )
 
 const (

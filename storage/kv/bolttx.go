@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
-	"paxos/storage/kv/pages"
 )
 
 // boltTx implements [Tx] with bbolt. A bucket is created with its first key.

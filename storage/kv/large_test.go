@@ -13,8 +13,8 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/lab/testutil/needs"
-	"paxos/storage/kv/pages"
 )
 
 // written returns the number of bytes that this process has passed to write calls.

@@ -11,8 +11,8 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
-	"paxos/storage/kv/pages"
 )
 
 // Pin is a pinned view. It is released by Release, or by the database when a transaction waits

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/storage/kv/pages"
+	"paxos/internal/folder/pages"
 )
 
 // pinned reads a database from its file, starting with the meta page of a pin.

@@ -7,5 +7,5 @@
 //  2. A process that has reported a version below [Oldest] since it was last connected gets no answer when it asks for
 //     decisions or promises. Its votes count. A report from before, or the lack of one, is no reason for that.
 //
-// Package node/internal/features collects the reports, and enforces both.
+// Package internal/node/features collects the reports, and enforces both.
 package version

@@ -10,7 +10,7 @@ import (
 
 	"paxos/internal/base/histogram"
 	"paxos/internal/lab/bench/load"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/local/cluster"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // Result is the measurement of a phase, as `paxos bench` and a proposer print it.

@@ -14,9 +14,9 @@ import (
 	"paxos/internal/base/stats"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/sys/system"
+	"paxos/internal/transport"
+	"paxos/internal/transport/multicast"
 	"paxos/protocol"
-	"paxos/transport"
-	"paxos/transport/multicast"
 	"paxos/vfs"
 )
 

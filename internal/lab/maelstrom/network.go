@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"paxos/internal/transport"
 	"paxos/protocol"
-	"paxos/transport"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/transport"
 	"paxos/protocol"
-	"paxos/transport"
 )
 
 // testNetwork returns the network of n1 in a cluster of n1, n2 and n3.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/storage"
 )
 

@@ -19,13 +19,13 @@ var layers = []struct {
 	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/core"}},
 	{"system", []string{"vfs", "internal/sys"}},
 	{"disk and network", []string{"wal", "storage", "transport", "internal/folder",
-		"internal/peers/sleep", // transport/shared runs it
+		"internal/transport/sleep", // internal/transport/shared runs it
 	}},
 	{"runtime", []string{"node", "inspect"}},
 	{"interfaces", []string{"engine", "server", "internal/peers",
-		"recovery/backup",      // engines and servers write backups
-		"internal/sys/lenient", // it makes values
-		"play/page",            // the server's page shares its style and script
+		"internal/folder/backup",      // engines and servers write backups
+		"internal/server/lenient", // it makes values
+		"internal/sys/httpx/page",            // the server's page shares its style and script
 	}},
 	{"operations", []string{"recovery", "examples"}},
 	{"local clusters", []string{"internal/lab/local"}},
@@ -37,11 +37,11 @@ var layers = []struct {
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
 var deterministic = []string{
-	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/peers/sleep",
-	"node/internal/machine", "node/internal/cores", "node/internal/founding", "node/internal/gate",
-	"node/internal/compare", "node/internal/links", "node/internal/rollback",
-	"node/internal/checkpoints", "node/internal/retention", "node/internal/lostvotes", "node/internal/install",
-	"node/internal/space", "node/internal/witness", "node/internal/policy",
+	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/transport/sleep",
+	"internal/node/machine", "internal/node/cores", "internal/node/founding", "internal/node/gate",
+	"internal/node/compare", "internal/node/links", "internal/node/rollback",
+	"internal/node/checkpoints", "internal/node/retention", "internal/node/lostvotes", "internal/node/install",
+	"internal/node/space", "internal/node/witness", "internal/node/policy",
 }
 
 // outsideWorld are the packages of the standard library that these must not import.

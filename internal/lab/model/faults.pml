@@ -1,6 +1,6 @@
 /* The faults of paxos.pml, and the recovery from them. */
 
-/* ---- Lost votes: storage/salvage.go, node/internal/lostvotes/recovery.go, proposer/reads.go ---- */
+/* ---- Lost votes: storage/salvage.go, internal/node/lostvotes/recovery.go, proposer/reads.go ---- */
 
 /* The bound is the lowest that storage/bound.go allows. With a higher one, the acceptor only refuses more. */
 inline salvage() {
@@ -36,7 +36,7 @@ inline replay() {
 /* Only a candidate can observe that a recovery has ended, so none proceeds after the last election. */
 #define InStage(stage) (acc.recovery == stage && !Elected(BALLOTS))
 
-/* A leader with another binding is not followed (node/internal/gate/gate.go). */
+/* A leader with another binding is not followed (internal/node/gate/gate.go). */
 #define MayHear (InStage(SALVAGED) && Elected(b) && b >= acc.promised && !Differ(acc.binding, SentBinding))
 
 inline hear() {
@@ -76,7 +76,7 @@ inline recover() {
 	acc.readAt = 0
 }
 
-/* ---- Wiped stores: acceptor/identity.go, node/internal/machine/members.go ---- */
+/* ---- Wiped stores: acceptor/identity.go, internal/node/machine/members.go ---- */
 
 /*
  * Bindings protect only a store that is known. So the model assumes that the other acceptors, and

@@ -200,7 +200,7 @@ inline reach(goal, condition) {
 	fi
 }
 
-/* ---- Checkpoints: node/internal/machine/checkpoint.go ---- */
+/* ---- Checkpoints: internal/node/machine/checkpoint.go ---- */
 
 /* A checkpoint is written just before a step that can observe it. An earlier one would only prevent votes. */
 inline trimTo(who, through) {

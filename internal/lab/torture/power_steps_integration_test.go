@@ -23,8 +23,8 @@ import (
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/recovery"
 	"paxos/protocol"
-	"paxos/recovery"
 	"paxos/storage"
 )
 

@@ -20,8 +20,8 @@ import (
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
 )
 
 // roleWorkload submits values to the multicast roles and reads the learners' output.

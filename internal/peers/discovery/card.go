@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"paxos/internal/core/meeting"
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

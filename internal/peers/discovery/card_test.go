@@ -3,7 +3,7 @@ package discovery
 import (
 	"testing"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/node"
 	"paxos/internal/sys/platform"
-	"paxos/node"
+	"paxos/internal/transport/stream"
 	"paxos/storage"
-	"paxos/transport/stream"
 )
 
 // A node hears the others only over connections that they dial, at the address in the list. If it is started

@@ -19,8 +19,8 @@ import (
 
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
+	"paxos/internal/node"
 	"paxos/internal/sys/httpx/bearer"
-	"paxos/node"
 	"paxos/protocol"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 type roundTrip func(*http.Request) (*http.Response, error)

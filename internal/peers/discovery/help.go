@@ -12,9 +12,9 @@ import (
 
 	"paxos/internal/base/progress"
 	"paxos/internal/core/meeting"
+	"paxos/internal/node"
 	"paxos/internal/sys/platform"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
 )
 

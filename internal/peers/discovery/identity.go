@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 
 	"paxos/internal/core/meeting"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 )

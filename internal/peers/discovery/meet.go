@@ -14,11 +14,11 @@ import (
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/node"
 	"paxos/internal/peers/reach"
-	"paxos/node"
+	"paxos/internal/transport/shared"
+	"paxos/internal/transport/stream"
 	"paxos/storage"
-	"paxos/transport/shared"
-	"paxos/transport/stream"
 )
 
 // Each authorized request of another node, and each answer, passes through Tracker.meet before any id is judged. A node

@@ -3,8 +3,8 @@ package discovery
 import (
 	"context"
 
+	"paxos/internal/node"
 	"paxos/internal/peers/reach"
-	"paxos/node"
 	"paxos/protocol"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
+	"paxos/internal/transport/stream"
 	"paxos/protocol"
 	"paxos/storage"
-	"paxos/transport/stream"
 )
 
 // A member can get a new address; its operator records that in its store ('paxos member move').

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 func TestANodeDoesNotDialMembersWhoseAddressesLaterOnesHave(t *testing.T) {

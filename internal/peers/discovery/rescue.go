@@ -17,10 +17,10 @@ import (
 	"paxos/internal/base/progress"
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/version"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx/bearer"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 )

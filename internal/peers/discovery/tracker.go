@@ -16,10 +16,10 @@ import (
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/notes"
-	"paxos/node"
+	"paxos/internal/node"
+	"paxos/internal/transport/shared"
+	"paxos/internal/transport/stream"
 	"paxos/protocol"
-	"paxos/transport/shared"
-	"paxos/transport/stream"
 )
 
 // Connections is the part of a node's transport that a Tracker uses.

@@ -1,7 +1,7 @@
 package reach
 
 import (
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -15,11 +15,11 @@ import (
 
 	"paxos/acceptor"
 	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/folder/backup"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/node"
 	"paxos/internal/sys/system"
-	"paxos/node"
-	"paxos/recovery/backup"
 	"paxos/storage"
 )
 

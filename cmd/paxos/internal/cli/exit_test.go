@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // A service manager restarts a server after most errors, but not after this one (install.md).

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/exporter"
-	"paxos/node"
-	"paxos/node/metrics"
+	"paxos/internal/node"
+	"paxos/internal/node/metrics"
 )
 
 // Monitoring holds the settings of the metrics endpoint.

@@ -13,10 +13,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/node"
 	"paxos/internal/sys/system"
-	"paxos/node"
+	"paxos/internal/transport/multicast"
 	"paxos/storage"
-	"paxos/transport/multicast"
 )
 
 // AbortAtPanic makes a panic in any goroutine end the process by SIGABRT. The exit code

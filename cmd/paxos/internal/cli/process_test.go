@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // The simulator shows that pauses of 200 ms cost no election with the default timing.

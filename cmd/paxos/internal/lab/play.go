@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/play"
-	"paxos/play/site"
+	"paxos/internal/lab/play"
+	"paxos/internal/lab/play/site"
 )
 
 // playFlags are the flags of play.

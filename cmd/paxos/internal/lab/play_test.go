@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/play"
+	"paxos/internal/lab/play"
 )
 
 func TestTheAddressOfASeedHasItsRun(t *testing.T) {

@@ -20,8 +20,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/fault"
+	"paxos/internal/lab/sim"
 	"paxos/internal/sys/terminal"
-	"paxos/sim"
 )
 
 // simRunFlags are the flags that determine a run of the simulator.
@@ -306,7 +306,7 @@ func (f *simFlags) failed(cmd *cobra.Command, out *bufio.Writer, o sim.Options, 
 	return fmt.Errorf("seed %d: %w", r.Seed, r.Failure)
 }
 
-// envPlanted selects a bug in a program that sim/planted has built.
+// envPlanted selects a bug in a program that internal/lab/sim/planted has built.
 const envPlanted = "PAXOS_PLANTED"
 
 // repeatCommand returns the command that repeats a run. Only this very program has a planted bug.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"paxos/engine"
-	"paxos/sim"
+	"paxos/internal/lab/sim"
 )
 
 func TestTheSimulatorAcceptsTheNamesOfNemeses(t *testing.T) {

@@ -3,7 +3,7 @@ package roles
 import (
 	"github.com/spf13/cobra"
 
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -14,10 +14,10 @@ import (
 
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/node"
-	"paxos/node/metrics"
+	"paxos/internal/node"
+	"paxos/internal/node/metrics"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
-	"paxos/transport/memory"
 )
 
 func TestAilments(t *testing.T) {

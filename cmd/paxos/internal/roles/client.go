@@ -12,9 +12,9 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
 	"paxos/internal/lab/bench"
+	"paxos/internal/node"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
-	"paxos/node"
 	"paxos/protocol"
 )
 

@@ -12,9 +12,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/config"
+	"paxos/internal/transport/memory"
+	"paxos/internal/transport/sealed"
 	"paxos/protocol"
-	"paxos/transport/memory"
-	"paxos/transport/sealed"
 )
 
 // keyWarnings returns what is logged about the key with these settings and this interface.

@@ -14,8 +14,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
+	"paxos/internal/node"
 	"paxos/internal/sys/input"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"

@@ -10,10 +10,10 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/exposure"
-	"paxos/transport"
-	"paxos/transport/multicast"
-	"paxos/transport/sealed"
-	"paxos/transport/unicast"
+	"paxos/internal/transport"
+	"paxos/internal/transport/multicast"
+	"paxos/internal/transport/sealed"
+	"paxos/internal/transport/unicast"
 )
 
 func (s settings) protection() exposure.Protection {

@@ -8,9 +8,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/exposure"
+	"paxos/internal/transport"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
-	"paxos/transport"
-	"paxos/transport/memory"
 )
 
 const localPeers = "cluster c\nproposers 127.0.0.1:6001\nacceptors 127.0.0.1:7001 127.0.0.1:7002 127.0.0.2:7003\n"

@@ -7,7 +7,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/bench"
-	"paxos/node"
+	"paxos/internal/node"
 	"paxos/protocol"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
+	"paxos/internal/transport/multicast"
+	"paxos/internal/transport/sealed"
 	"paxos/list"
-	"paxos/node"
 	"paxos/protocol"
-	"paxos/transport/multicast"
-	"paxos/transport/sealed"
 )
 
 // defaultReserves are the defaults of --reserve. By default all roles share a volume, on which the learners

@@ -15,8 +15,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/core/health"
+	"paxos/internal/node"
 	"paxos/internal/sys/terminal"
-	"paxos/node"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )

@@ -11,10 +11,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/testbed"
-	"paxos/node"
+	"paxos/internal/node"
+	"paxos/internal/transport/memory"
 	"paxos/proposer"
 	"paxos/protocol"
-	"paxos/transport/memory"
 )
 
 func TestAStatusExplainsWhatItFound(t *testing.T) {

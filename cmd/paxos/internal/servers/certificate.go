@@ -11,7 +11,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/core/section"
-	"paxos/node"
+	"paxos/internal/node"
 )
 
 // certificateChecks return the reasons why clients or peers reject the certificate of a server at a host.

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/server"
 	"paxos/internal/sys/exposure"
 	"paxos/internal/sys/input"
-	"paxos/server"
 )
 
 // securityFlags protect a list server. start-servers passes them on.

@@ -17,9 +17,9 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/exporter"
 	"paxos/engine"
+	"paxos/internal/server"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx/connections"
-	"paxos/server"
 )
 
 // defaultReserve is how many bytes of the disk are kept free unless --reserve is given, but at

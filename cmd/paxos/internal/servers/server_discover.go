@@ -18,10 +18,10 @@ import (
 
 	"paxos/cmd/paxos/internal/runs"
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/server"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
-	"paxos/server"
 )
 
 // Limits for a server without --node: the time to find its own line, the time to wait for one

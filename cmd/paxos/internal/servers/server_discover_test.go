@@ -10,8 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/server"
 	"paxos/internal/sys/config"
-	"paxos/server"
 )
 
 func TestAServerListensOnItsIPAddressOrEverywhere(t *testing.T) {

@@ -13,14 +13,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/backup"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/recovery"
-	"paxos/recovery/backup"
 )
 
 // backupFlags are the flags of backup.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/recovery/backup"
+	"paxos/internal/folder/backup"
 )
 
 func TestABackupThatFailsLeavesNoFileAndNamesTheCause(t *testing.T) {

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
-	"paxos/recovery"
 	"paxos/storage"
 )
 

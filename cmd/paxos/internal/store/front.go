@@ -14,9 +14,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
-	"paxos/recovery"
 	"paxos/server/listclient"
 )
 

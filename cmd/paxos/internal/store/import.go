@@ -14,9 +14,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
-	"paxos/recovery"
 	"paxos/server/listclient"
 	"paxos/vfs"
 )

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/recovery"
+	"paxos/internal/recovery"
 )
 
 // cutTailFlags are the flags of repair cut-tail.

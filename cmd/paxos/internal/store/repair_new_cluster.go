@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/config"
-	"paxos/recovery"
 )
 
 // newClusterFlags are the flags of repair new-cluster.

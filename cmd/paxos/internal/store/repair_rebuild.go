@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
-	"paxos/recovery"
 	"paxos/storage"
 )
 

@@ -11,9 +11,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
 	"paxos/list"
-	"paxos/recovery"
 	"paxos/server/listclient"
 	"paxos/storage"
 )

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/terminal"
-	"paxos/recovery"
 	"paxos/server/listclient"
 )
 

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/recovery"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/input"
-	"paxos/recovery"
 	"paxos/storage"
 )
 

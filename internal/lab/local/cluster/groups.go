@@ -9,10 +9,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/local/ports"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
-	"paxos/node"
+	"paxos/internal/transport/multicast"
 	"paxos/protocol"
-	"paxos/transport/multicast"
 )
 
 // FreeGroups chooses a random group address and free ports, so that clusters

@@ -44,7 +44,7 @@ func TestAFieldThatIsGoneIsNoticed(t *testing.T) {
 }
 
 // notOurs are folders whose JSON is defined by other programs or read only by tests.
-var notOurs = []string{"bench", "internal/lab/maelstrom", "internal/lab/local/servers", "sim/planted"}
+var notOurs = []string{"internal/lab/compare", "internal/lab/maelstrom", "internal/lab/local/servers", "internal/lab/sim/planted"}
 
 // jsonStructs returns the JSON names of all structs in the module, one string for each struct.
 func jsonStructs(t *testing.T, root string) (structs []string) {

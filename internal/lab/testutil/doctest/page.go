@@ -47,7 +47,7 @@ func (b *Block) Commands() string {
 func Pages(root string) ([]*Page, error) {
 	source := os.DirFS(root)
 	var files []string
-	for _, pattern := range []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "sim/planted/*.md", "examples/*/*.md"} {
+	for _, pattern := range []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "docs/*.md", "docs/*/*.md", "internal/lab/sim/planted/*.md", "examples/*/*.md"} {
 		found, err := fs.Glob(source, pattern)
 		if err != nil {
 			return nil, fmt.Errorf("find the pages: %w", err)

@@ -5,7 +5,8 @@
 // compares between nodes and backups. The machine panics if the engine breaks a promise about indexes,
 // time or terms. The routes for members and the leader are those of a list server, so `paxos member` works.
 //
-// It imports only public packages, so that a copy of this folder builds in the source of an earlier release.
+// With --earlier, the operator mixes it with the kvnode of the last release. So the two must agree on the flags,
+// the commands and the snapshots.
 //
 // main.go has the flags and the start, machine.go the state machines, handler.go the HTTP
 // interface, listener.go shares one port between that interface and the engine, and tls.go has the certificate.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/server"
+	"paxos/internal/server"
 )
 
 const (

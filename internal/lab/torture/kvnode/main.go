@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"reflect"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -49,6 +48,7 @@ func main() {
 	flag.IntVar(&s.preload, "preload", 0, "begin with a ledger of the numbers from 1 to this one")
 	flag.BoolVar(&s.large, "large", false, "pad some commands beyond engine.MaxCommand")
 	flag.Parse()
+	s.Insecure = os.Getenv("PAXOS_INSECURE") == "true"
 	if err := s.run(); err != nil {
 		fmt.Fprintln(os.Stderr, "kvnode:", err)
 		if errors.Is(err, engine.ErrDiskFull) || errors.Is(err, syscall.ENOSPC) {
@@ -103,13 +103,6 @@ func (s *settings) run() error {
 	return errors.Join(shutdown(ending), err)
 }
 
-// followInsecure sets the field Insecure of some options from PAXOS_INSECURE. Earlier releases lack the field.
-func followInsecure(options any) {
-	if field := reflect.ValueOf(options).Elem().FieldByName("Insecure"); field.IsValid() {
-		field.SetBool(os.Getenv("PAXOS_INSECURE") == "true")
-	}
-}
-
 // abortAtPanic ends the process if a call of the engine panics. Package http would only close the connection.
 func abortAtPanic(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -141,14 +134,12 @@ func (s *settings) start(ctx context.Context, peers net.Listener) (e *engine.Eng
 		}
 		fallthrough
 	case "mount", "listener":
-		followInsecure(&o)
 		o.Listener = peers
 		o.Logger = slog.Default()
 		e, err = engine.Start(ctx, o)
 		return e, e.Shutdown, err
 	case "host", "journal":
-		shared := engine.HostOptions{Dir: s.Dir, Self: s.Self, Journal: s.network == "journal", Listener: peers, Logger: slog.Default()}
-		followInsecure(&shared)
+		shared := engine.HostOptions{Dir: s.Dir, Self: s.Self, Journal: s.network == "journal", Listener: peers, Insecure: s.Insecure, Logger: slog.Default()}
 		host, err := engine.StartHost(shared)
 		if err != nil {
 			return nil, nil, err

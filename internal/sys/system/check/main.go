@@ -30,7 +30,7 @@ var (
 		{"openbsd", "amd64", everything},
 		{"netbsd", "amd64", everything},
 		{"windows", "amd64", []string{"./server/listclient", "./cmd/paxos"}},
-		{"js", "wasm", []string{"./sim"}},
+		{"js", "wasm", []string{"./internal/lab/sim"}},
 	}
 )
 

@@ -107,7 +107,7 @@
   (start! [_ test node]
     (c/su (cu/start-daemon! {:chdir   (path test)
                              :logfile (path test log-name)
-                             ;; Selects a bug in a program that sim/planted has built.
+                             ;; Selects a bug in a program that internal/lab/sim/planted has built.
                              :env     (select-keys (System/getenv) ["PAXOS_PLANTED"])}
                             (path test "paxos") :server :--init-all :--admin-token-file "admin-token"
                             :--cluster "servers" :--node (api/address test node) :--data-dir "data")))

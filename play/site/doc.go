@@ -1,3 +1,0 @@
-// Package site makes the files of the page on which people see Paxos work: those of play/page,
-// and package play compiled to WebAssembly.
-package site
