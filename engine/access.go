@@ -9,8 +9,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"paxos/internal/sys/exposure"
-	"paxos/internal/sys/httpx/bearer"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/platform"
 )
 
@@ -23,7 +22,7 @@ const exposureRemedy = `give all nodes the same Options.Token, such as the outpu
 // checkExposure returns an error if other hosts could reach the node, and it has no secret.
 func (o *Options) checkExposure() (err error) {
 	_, accepted := o.tokens()
-	p := exposure.Protection{Secret: len(accepted) > 0, Insecure: o.Insecure}
+	p := platform.Protection{Secret: len(accepted) > 0, Insecure: o.Insecure}
 	switch {
 	case o.host != nil: // StartHost has checked its listener
 	case o.Listener != nil:
@@ -57,17 +56,17 @@ func (o *Options) authorize(r *http.Request) error {
 	_, accepted := o.tokens()
 	// Start cannot see where the program's own server listens, nor what the functions in the options will return.
 	if local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok {
-		if err := (exposure.Protection{Secret: certified || len(accepted) > 0}).CheckListener(local); err != nil {
+		if err := (platform.Protection{Secret: certified || len(accepted) > 0}).CheckListener(local); err != nil {
 			return fmt.Errorf("%w: %s", err, exposureRemedy)
 		}
 	}
-	return bearer.CheckPeer(r, accepted)
+	return httpx.CheckPeer(r, accepted)
 }
 
 // refusePeer answers a request that authorize has refused.
 func refusePeer(w http.ResponseWriter, err error) {
-	if errors.Is(err, bearer.ErrPeerToken) {
-		bearer.RefusePeer(w, err)
+	if errors.Is(err, httpx.ErrPeerToken) {
+		httpx.RefusePeer(w, err)
 		return
 	}
 	http.Error(w, err.Error(), http.StatusForbidden)
@@ -87,7 +86,7 @@ func (o *Options) withTokens(introduce func(http.Header)) func(http.Header) {
 	return func(h http.Header) {
 		introduce(h)
 		tokens, _ := o.tokens()
-		bearer.Send(h, tokens)
+		httpx.SendToken(h, tokens)
 	}
 }
 
@@ -95,7 +94,7 @@ func (o *Options) withTokens(introduce func(http.Header)) func(http.Header) {
 // The words of a phrase must not count as tokens of their own.
 func validTokens(lines string) bool {
 	for line := range strings.Lines(lines) {
-		if !bearer.Valid(strings.TrimSpace(line)) {
+		if !httpx.ValidToken(strings.TrimSpace(line)) {
 			return false
 		}
 	}

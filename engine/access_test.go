@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/sys/exposure"
-	"paxos/internal/sys/httpx/bearer"
+	"paxos/internal/sys/httpx"
+	"paxos/internal/sys/platform"
 )
 
 // outside is an address beyond loopback in the simulated network.
@@ -77,7 +77,7 @@ func TestANodeBeyondLoopbackNeedsASecret(t *testing.T) {
 					}
 					err := startAndStop(t, o, hosted)
 					refuse := place.exposed && !secret.suffices
-					if errors.Is(err, exposure.ErrExposed) != refuse || !refuse && err != nil {
+					if errors.Is(err, platform.ErrExposed) != refuse || !refuse && err != nil {
 						t.Errorf("%+v with %s, on a host: %t: %v", place, name, hosted, err)
 					}
 					if _, missing := os.Stat(o.Dir); refuse && !errors.Is(missing, fs.ErrNotExist) {
@@ -124,7 +124,7 @@ func (r peerRoute) status(t *testing.T, address string, tokens ...string) int {
 	request, err := http.NewRequestWithContext(patient(t), http.MethodGet, "http://"+address+PeerPath+r.query, nil)
 	must(t, err)
 	request.Header.Set(r.header, r.value)
-	bearer.Send(request.Header, tokens)
+	httpx.SendToken(request.Header, tokens)
 	response, err := caller(t, "", nil).RoundTrip(request)
 	must(t, err)
 	defer response.Body.Close()
@@ -283,7 +283,7 @@ func TestOnlyANodeWithTheTokenJoins(t *testing.T) {
 		added.options.Join = true
 		var log strings.Builder
 		added.options.Logger = slog.New(slog.NewTextHandler(&log, nil))
-		if err := added.tryStart(); !errors.Is(err, bearer.ErrPeerToken) || !strings.Contains(log.String(), "wrong token") {
+		if err := added.tryStart(); !errors.Is(err, httpx.ErrPeerToken) || !strings.Contains(log.String(), "wrong token") {
 			t.Fatalf("without the token: %v; log: %s", err, &log)
 		}
 		added.options.Logger = nil

@@ -10,8 +10,7 @@ import (
 
 	"paxos/internal/apply"
 	"paxos/internal/folder/backup"
-	"paxos/internal/sys/httpx/browser"
-	"paxos/internal/sys/httpx/response"
+	"paxos/internal/sys/httpx"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -145,17 +144,17 @@ const (
 // An incomplete answer ends with a connection error. Earlier errors are sent as 503 with JSON,
 // like those of list servers.
 func (e *Engine) BackupHandler() http.Handler {
-	return browser.NewGuard(e.hosts).Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return httpx.NewBrowserGuard(e.hosts).Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case e.backups <- struct{}{}:
 			defer func() { <-e.backups }()
 		default:
-			response.Refuse(w, http.StatusServiceUnavailable, "busy", fmt.Sprintf("%d backups are already running", maxBackups))
+			httpx.Refuse(w, http.StatusServiceUnavailable, "busy", fmt.Sprintf("%d backups are already running", maxBackups))
 			return
 		}
 		local := r.URL.Query().Get("consistency") == "local"
 		if err := e.beginBackup(r, local); err != nil {
-			response.Refuse(w, http.StatusServiceUnavailable, "unavailable", err.Error())
+			httpx.Refuse(w, http.StatusServiceUnavailable, "unavailable", err.Error())
 			return
 		}
 		w.Header().Set("Content-Type", "application/octet-stream")

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 )
 
 // A web page whose host name resolves to a node's address may send that node any header.

@@ -64,7 +64,7 @@
 // that needs such a part waits for the repair. Status.Integrity reports what the node waits for.
 //
 // Package internal/apply passes the list to the machine and keeps the images. Package
-// internal/peers/discovery finds a node's identity and the other members. Package
+// internal/discovery finds a node's identity and the other members. Package
 // paxos/internal/core/notes has the replicated time, term and metadata.
 //
 // These files start, run and stop a node:

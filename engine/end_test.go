@@ -13,8 +13,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/discovery"
 	"paxos/internal/lab/testbed"
-	"paxos/internal/peers/discovery"
 )
 
 func (n *testNode) awaitEnd() error {

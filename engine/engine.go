@@ -10,8 +10,8 @@ import (
 
 	"paxos/internal/apply"
 	"paxos/internal/core/notes"
+	"paxos/internal/discovery"
 	"paxos/internal/node"
-	"paxos/internal/peers/discovery"
 	"paxos/protocol"
 )
 

@@ -6,9 +6,9 @@ import (
 	"paxos/acceptor"
 	"paxos/internal/apply"
 	"paxos/internal/core/large"
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/node"
-	"paxos/internal/peers/discovery"
 	"paxos/protocol"
 	"paxos/storage"
 )

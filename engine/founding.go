@@ -9,7 +9,7 @@ import (
 
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/version"
-	"paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 	"paxos/protocol"
 )
 

@@ -17,8 +17,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/discovery"
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
 	"paxos/internal/transport/shared"

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/discovery"
 	"paxos/internal/lab/testbed"
-	"paxos/internal/peers/discovery"
 	"paxos/internal/recovery"
 	"paxos/internal/sys/platform"
 	"paxos/storage"

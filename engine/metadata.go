@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"paxos/internal/core/notes"
-	"paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 )
 
 // SetMetadata replicates a value of up to 1 KiB for this member, such as the address of its HTTP

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/discovery"
 	"paxos/internal/node"
-	"paxos/internal/peers/discovery"
 	"paxos/storage"
 )
 

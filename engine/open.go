@@ -7,8 +7,8 @@ import (
 	"net/http"
 
 	"paxos/internal/apply"
+	"paxos/internal/discovery"
 	"paxos/internal/node"
-	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/internal/transport"
 	"paxos/internal/transport/stream"

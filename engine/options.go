@@ -13,9 +13,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
@@ -207,8 +207,8 @@ func (o *Options) complete() (config.Servers, error) {
 	o.SnapshotBytes = cmp.Or(o.SnapshotBytes, usualSnapshotBytes)
 	o.CommandBytes = cmp.Or(o.CommandBytes, MaxCommand)
 	// These are copies: net/http modifies a configuration that the program shares with its server.
-	o.ServeTLS = connections.WithoutHTTP2(o.ServeTLS)
-	o.DialTLS = connections.WithoutHTTP2(o.DialTLS)
+	o.ServeTLS = httpx.WithoutHTTP2(o.ServeTLS)
+	o.DialTLS = httpx.WithoutHTTP2(o.DialTLS)
 	if err := o.checkExposure(); err != nil {
 		return nil, err
 	}
@@ -240,11 +240,11 @@ func (o *Options) dialAt(ctx context.Context, address, at string) (conn net.Conn
 	if err != nil || o.DialTLS == nil && o.GetDialTLS == nil {
 		return conn, err
 	}
-	return connections.Encrypt(ctx, conn, address, o.dialTLS())
+	return httpx.Encrypt(ctx, conn, address, o.dialTLS())
 }
 
 // dialBack returns how the transport gets past a stale name, or nil if it cannot. own is nil with Mount.
-func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *connections.DialBack {
+func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *httpx.DialBack {
 	listener := o.Listener
 	if own != nil {
 		listener = own.listener
@@ -252,7 +252,7 @@ func (o *Options) dialBack(own *peerListener, dial discovery.DialAt) *connection
 	if listener == nil || o.Dial != nil { // the program's function may route or authenticate by the name
 		return nil
 	}
-	return &connections.DialBack{Self: o.Self, Listener: listener.Addr(), Dial: dial}
+	return &httpx.DialBack{Self: o.Self, Listener: listener.Addr(), Dial: dial}
 }
 
 // discovery returns the options for finding the members.

@@ -12,9 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/peers/discovery"
-	"paxos/internal/sys/httpx/browser"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/discovery"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 )
@@ -101,7 +100,7 @@ func (p *peerListener) serve(peers http.Handler, log hclog.Logger) error {
 		MaxHeaderBytes: peerHeaderBytes, ErrorLog: logger.ForHTTP(log),
 	}
 	defer server.Close()
-	limit := connections.New(connections.Within(peerConnections), time.Second)
+	limit := httpx.NewLimit(httpx.LimitWithin(peerConnections), time.Second)
 	limit.Apply(server)
 	if err := server.Serve(limit.Listener(p.listener)); !errors.Is(err, net.ErrClosed) {
 		return fmt.Errorf("serve the other nodes on %s: %w", p.listener.Addr(), err)
@@ -138,15 +137,15 @@ func (e *Engine) PeerHandler() http.Handler {
 				refusePeer(w, err)
 				return
 			}
-			if !browser.Sent(r) {
+			if !httpx.FromBrowser(r) {
 				e.options.discovery().HearBeforeJoin(r)
 			}
 			http.Error(w, "this node has not joined its cluster yet", http.StatusServiceUnavailable)
 			return
 		}
 		if r.URL.RawQuery == discovery.Query {
-			if browser.Sent(r) { // a request can announce that a node has moved
-				browser.Refuse(w, errors.New("this path is for nodes, not browsers; GET /v1/members returns the members of list servers"))
+			if httpx.FromBrowser(r) { // a request can announce that a node has moved
+				httpx.RefuseBrowser(w, errors.New("this path is for nodes, not browsers; GET /v1/members returns the members of list servers"))
 				return
 			}
 			if err := e.options.authorize(r); err != nil {

@@ -11,7 +11,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 )
 
 // Invariant: if ServeTLS has ClientCAs for a node's connection, a request to PeerPath has an effect only if
@@ -26,7 +26,7 @@ func (o *Options) checkCertificate(r *http.Request) (required bool, err error) {
 		return false, err
 	}
 	for _, config := range configs {
-		if err := connections.VerifyPeer(r.TLS, config); err != nil {
+		if err := httpx.VerifyPeer(r.TLS, config); err != nil {
 			return true, err
 		}
 	}
@@ -71,7 +71,7 @@ func configForClient(server, client *tls.Config, r *http.Request) (config *tls.C
 	defer near.Close()
 	go func() {
 		defer far.Close()
-		_ = tls.Client(far, connections.WithoutHTTP2(client)).Handshake()
+		_ = tls.Client(far, httpx.WithoutHTTP2(client)).Handshake()
 	}()
 	err = errHandshakeEnded // unless it gets as far as the call
 	ask := &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {

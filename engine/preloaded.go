@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"paxos/internal/apply"
-	"paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"

@@ -11,12 +11,12 @@ import (
 
 	"paxos/internal/apply"
 	"paxos/internal/core/meeting"
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/httpx/bearer"
+	"paxos/internal/sys/httpx"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -243,7 +243,7 @@ func (r *rebuilder) remind(ctx context.Context, cause, obstacle error) {
 	if now := time.Now(); ctx.Err() == nil && now.After(r.remindAt) {
 		r.remindAt = now.Add(rebuildRemind)
 		remedy := "start the other voters, or correct the cause of the error"
-		if !errors.Is(obstacle, bearer.ErrPeerToken) { // peers that refuse the token may be a healthy majority
+		if !errors.Is(obstacle, httpx.ErrPeerToken) { // peers that refuse the token may be a healthy majority
 			remedy += "; " + datadir.WithoutMajority + ", or restore a backup if none has"
 		}
 		r.options.Log.Warn("the rebuild of the store waits for a majority with a whole copy", "cause", datadir.Automatic.Err(cause), "error", obstacle, "remedy", remedy)

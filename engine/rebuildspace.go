@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/peers/discovery"
 	"paxos/vfs"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/peers/discovery"
 	"paxos/storage"
 )
 

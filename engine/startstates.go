@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
-	"paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/storage"
 )

@@ -14,7 +14,6 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/lab/sim"
-	"paxos/internal/lab/testutil/race"
 	"paxos/internal/lab/testutil/size"
 )
 
@@ -128,7 +127,7 @@ func TestAFurtherCommandShowsWhatASnapshotLacks(t *testing.T) {
 
 // With the race detector, the last two are left out: they need many runs.
 func TestMistakesAreFound(t *testing.T) {
-	for _, c := range race.First(3, []struct {
+	for _, c := range size.FirstWithRace(3, []struct {
 		name     string
 		mistakes store
 		report   string
@@ -189,7 +188,7 @@ func TestSnapshotsAreWrittenWhileCommandsAreApplied(t *testing.T) {
 	m := machineOf(store{})
 	m.New = func() engine.Machine { return &concurrent{store: store{words: map[string]int{}}} }
 	passes(t, m)
-	if race.Enabled {
+	if size.Race {
 		return
 	}
 	m.New = func() engine.Machine { return &concurrent{store{words: map[string]int{}}, true} }
@@ -227,7 +226,7 @@ func TestADurableMachineKeepsItsState(t *testing.T) {
 	m := machineOf(store{})
 	m.New = func() engine.Machine { return &durable{store: store{words: map[string]int{}}} }
 	passes(t, m)
-	if race.Enabled {
+	if size.Race {
 		return
 	}
 	m.New = func() engine.Machine { return &durable{store: store{words: map[string]int{}}, skips: true} }

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testutil/needs"
-	"paxos/internal/lab/testutil/race"
 	"paxos/internal/lab/testutil/size"
 )
 
@@ -73,7 +72,7 @@ func TestRealProcessesWithoutMulticast(t *testing.T) {
 
 // The processes are always built without the race detector. A test run with it kills only one of them.
 func TestRealProcessesThatAreKilled(t *testing.T) {
-	for _, what := range race.First(1, []string{"acceptor", "all-acceptors", "leader", "learner", "everything"}) {
+	for _, what := range size.FirstWithRace(1, []string{"acceptor", "all-acceptors", "leader", "learner", "everything"}) {
 		t.Run(what, func(t *testing.T) {
 			newRealWorkspace(t).runAndJudge("run_kill.sh", "../project", size.Pick("20000", "100000"), what)
 		})

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 )
 
 // With the race detector, which finds nothing in scripts, there is only the first of these runs.
 func TestEveryRunEndsWellAndIsJudgedSo(t *testing.T) {
-	for _, c := range race.First(1, []struct{ name, script, more, want string }{
+	for _, c := range size.FirstWithRace(1, []struct{ name, script, more, want string }{
 		{"plain", "run.sh", "", "learn2: 200 values"},
 		{"two acceptors", "run_2acceptor.sh", "", "learn2: 200 values"},
 		{"a second acceptor later", "run_1to2acceptor.sh", "", "nothing was learned without a majority"},

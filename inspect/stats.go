@@ -3,7 +3,7 @@ package inspect
 import (
 	"time"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/folder/pages"
 	"paxos/protocol"
 	"paxos/wal"
@@ -43,7 +43,7 @@ type Distribution struct {
 }
 
 // sizes is a histogram of sizes. One nanosecond represents one unit.
-type sizes struct{ histogram.Histogram }
+type sizes struct{ stats.Histogram }
 
 func (s *sizes) add(n int) { s.Add(time.Duration(n), 1) }
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"paxos/internal/lab/testutil/race"
 	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 )
@@ -45,7 +44,7 @@ func TestChunksComeBackAsTheyWere(t *testing.T) {
 		"empty":   make([]byte, chunkEntries), // payloads without bytes
 		"alike":   bytes.Repeat(protocol.AppendPayload(nil, make([]byte, 5000)), chunkEntries),
 	}
-	if !race.Enabled {
+	if !size.Race {
 		longest := randomChunk(protocol.MaxPayload)
 		if len(longest) != MaxRawChunk {
 			t.Errorf("the longest chunk has %d bytes, want %d", len(longest), MaxRawChunk)

@@ -10,7 +10,7 @@ import (
 
 	"paxos/internal/core/logged"
 	"paxos/internal/folder/diskread"
-	"paxos/internal/sys/disklock"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -36,7 +36,7 @@ type Store struct {
 
 	// databaseMu is held while writing to the database. It guards what must agree with the
 	// database's content: last, unread, and front and images as far as their types say.
-	databaseMu disklock.Mutex
+	databaseMu system.DiskMutex
 	last       state // state of the last durable checkpoint
 	unread     bool  // the log after last.Covers has blocks that Open could not read; see unread.go
 	front      logFront
@@ -44,7 +44,7 @@ type Store struct {
 
 	// logFrontMu is read-locked while reading the database, whose values may refer to the log, and
 	// write-locked while the front of the log is dropped. A caller that needs both locks takes databaseMu first.
-	logFrontMu disklock.RWMutex
+	logFrontMu system.DiskRWMutex
 
 	// Each of these types says what guards its fields.
 	votes    votePositions

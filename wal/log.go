@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"paxos/internal/sys/disklock"
 	"paxos/internal/sys/system"
 	"paxos/vfs"
 )
@@ -106,7 +105,7 @@ type Log struct {
 
 	// filesMu is held while files are created, renamed or removed. It guards the list of files.
 	// Lock order: commitMu, filesMu, mu.
-	filesMu  disklock.Mutex
+	filesMu  system.DiskMutex
 	segments []entry // ascending, no gap
 	spares   []entry
 

@@ -20,7 +20,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/certs"
-	"paxos/internal/lab/testutil/nginx"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 )
 
@@ -28,7 +28,7 @@ import (
 func (s serving) behindNginx() string {
 	site := regexp.MustCompile("(?m)^upstream[^`]*").FindString(readFile(s.t, "../../docs/servers/proxies.md"))
 	site = strings.NewReplacer("n1:5000", s.Address(1), "n2:5000", s.Address(2), "n3:5000", s.Address(3), "http://", "https://").Replace(site)
-	return "http://" + nginx.Start(s.t, site) + "/paxos"
+	return "http://" + needs.Nginx(s.t, site) + "/paxos"
 }
 
 func TestTheManualsNginxPassesTheLargestBatch(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/lab/local/ports"
+	"paxos/internal/lab/local/process"
 	"paxos/protocol"
 )
 
@@ -50,7 +50,7 @@ func (r roleCluster) watchUntil(pattern string, args ...string) {
 // sealedUnicast returns a cluster with a key, and addresses for one proposer and four acceptors.
 func sealedUnicast(t *testing.T) roleCluster {
 	r := prepared(t, "")
-	free, err := ports.Choose(5, func(port int) (io.Closer, error) { return net.ListenPacket("udp4", fmt.Sprint("127.0.0.1:", port)) })
+	free, err := process.ChoosePorts(5, func(port int) (io.Closer, error) { return net.ListenPacket("udp4", fmt.Sprint("127.0.0.1:", port)) })
 	ok(t, err)
 	config := fmt.Sprintf("cluster status\nkey_file paxos.key\nacceptor_count 3\nproposers 127.0.0.1:%d\nacceptors", free[0])
 	for _, port := range free[1:] {

@@ -4,9 +4,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"paxos/engine"
+	"paxos/internal/discovery"
 	"paxos/internal/node"
 	"paxos/internal/node/metrics"
-	"paxos/internal/peers/reach"
 )
 
 // NewCollector returns a collector for the metrics of an engine's node and
@@ -32,7 +32,7 @@ func NewCollector(e *engine.Engine, version string) prometheus.Collector {
 // peerLinks combines the measured links with the state of the connections.
 func peerLinks(measured []node.Link, peers []engine.PeerStatus) (all []node.Link) {
 	for _, p := range peers {
-		all = append(all, reach.Link(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
+		all = append(all, discovery.Link(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
 	}
 	return all
 }

@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/local/ports"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/size"
@@ -39,7 +38,7 @@ func TestMain(m *testing.M) {
 
 // freePort returns a value for -port.
 func freePort(t *testing.T) int {
-	chosen, err := ports.Choose(1, func(port int) (io.Closer, error) {
+	chosen, err := process.ChoosePorts(1, func(port int) (io.Closer, error) {
 		if port%4 != 0 { // only this port is reserved, so the ranges of two tests must not overlap
 			return nil, errors.New("not the start of a range")
 		}

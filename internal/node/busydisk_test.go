@@ -13,8 +13,8 @@ import (
 	"paxos/internal/core/section"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node/catchup"
-	"paxos/internal/sys/disklock"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -27,7 +27,7 @@ type queuedDB struct {
 }
 
 type queuedDisk struct {
-	disk    disklock.Mutex
+	disk    system.DiskMutex
 	request atomic.Int64 // how long one takes
 }
 

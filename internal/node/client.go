@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/client"
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/node/messages"
 	"paxos/internal/node/meter"
 	"paxos/internal/sys/logger"
@@ -313,8 +313,8 @@ func (r *clientRunner) addLive(f *Figures) {
 // ackTimer measures the time from a value's first transmission to its acknowledgement.
 // It measures one value at a time, so that it costs next to nothing.
 type ackTimer struct {
-	took  *histogram.Fixed // nanoseconds
-	value uint64           // number of the value being measured, from 1; 0: none
+	took  *stats.FixedHistogram // nanoseconds
+	value uint64                // number of the value being measured, from 1; 0: none
 	began protocol.Time
 }
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/learner"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -73,11 +73,11 @@ type ClientFigures struct {
 // Histograms are the measured distributions. Durations are in nanoseconds.
 // Histograms that do not apply to the process have no bounds.
 type Histograms struct {
-	Syncs       histogram.Counts // of the group commits, each with its write
-	Records     histogram.Counts // per group commit of the log
-	Bytes       histogram.Counts // per group commit of the log
-	Commits     histogram.Counts // from proposing a value to applying it in this process
-	Commands    histogram.Counts // per value
-	Checkpoints histogram.Counts
-	Acks        histogram.Counts // of a client: from offering to acknowledging a value; sampled
+	Syncs       stats.Counts // of the group commits, each with its write
+	Records     stats.Counts // per group commit of the log
+	Bytes       stats.Counts // per group commit of the log
+	Commits     stats.Counts // from proposing a value to applying it in this process
+	Commands    stats.Counts // per value
+	Checkpoints stats.Counts
+	Acks        stats.Counts // of a client: from offering to acknowledging a value; sampled
 }

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
@@ -30,7 +30,7 @@ func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
 }
 
 func TestACallerAfterTheDeadlineGetsThePreviousAnswerAtOnce(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) {
+	ensure.NoExpiredTimer(t, func(t *testing.T) {
 		q := inquiry[string]{last: "old", askedAt: time.Now().Add(-time.Minute), answered: make(chan struct{})}
 		if got, unanswered := q.get(time.Second, nil, nil); got != "old" || unanswered != time.Minute {
 			t.Errorf("%q after %v", got, unanswered)

@@ -3,14 +3,14 @@ package node
 import (
 	"time"
 
-	"paxos/internal/base/progress"
+	"paxos/internal/base/stats"
 	"paxos/internal/core/health"
 	"paxos/protocol"
 )
 
 // CatchUp describes how far a member has caught up. Percent is from 0 to 99. Left is an estimate
 // of the time that is left, and negative while the member does not gain on the others.
-type CatchUp = progress.Report
+type CatchUp = stats.Progress
 
 // lag follows a process that catches up. It does so in stages, each with its own progress:
 // the transfer of a peer's checkpoint if it needs one, and then the decisions after that.
@@ -18,7 +18,7 @@ type lag struct {
 	behind bool
 	stage  lagStage
 	began  protocol.Time
-	meter  progress.Meter
+	meter  stats.Meter
 }
 
 type lagStage struct {
@@ -30,12 +30,12 @@ type lagStage struct {
 const noticeableLag = time.Second
 
 // observe records the state at the end of a turn.
-func (l *lag) observe(now protocol.Time, stage lagStage, count progress.Count, stale bool) {
+func (l *lag) observe(now protocol.Time, stage lagStage, count stats.Work, stale bool) {
 	// A busy member always lacks the newest decisions, but its list is fresh.
 	behind := stage.fetching || stale && count.Missing() > 0
 	if !l.behind || stage != l.stage {
 		l.began = now
-		l.meter = progress.Start(count)
+		l.meter = stats.StartMeter(count)
 	}
 	l.behind = behind
 	l.stage = stage
@@ -60,7 +60,7 @@ func (c *core) observeLag(now protocol.Time) {
 		c.o.Log.Info("the copy of a checkpoint broke off, and will begin again", "cause", err)
 	}
 	if !stage.fetching {
-		count = progress.Count{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
+		count = stats.Work{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
 	}
 	// The Condition decides whether that is too old, but takes too long to find in each turn.
 	stale := m.Policy.FreshAt() == 0 || now.Sub(m.Policy.FreshAt()) > health.MaxStale

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/progress"
+	"paxos/internal/base/stats"
 	"paxos/internal/core/health"
 	"paxos/protocol"
 )
@@ -29,7 +29,7 @@ func TestOnlyALastingLagIsReportedAndEachStageByItself(t *testing.T) {
 		{done: 110, total: 110, want: "<nil>"},
 	} {
 		now := protocol.Time(0).Add(time.Duration(second) * time.Second)
-		l.observe(now, step.stage, progress.Count{Done: step.done, Total: step.total}, step.stale)
+		l.observe(now, step.stage, stats.Work{Done: step.done, Total: step.total}, step.stale)
 		if got := fmt.Sprint(l.report(now, health.Behind)); got != step.want {
 			t.Errorf("second %d: %s, want %s", second, got, step.want)
 		}

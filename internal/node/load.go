@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paxos/client"
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/node/machine"
 	"paxos/internal/node/messages"
 	"paxos/protocol"
@@ -136,7 +136,7 @@ func (l *load) take(now protocol.Time) bool {
 	case p, ok := <-l.Phases:
 		if l.closed = !ok; ok {
 			l.part, l.since, l.phase = loadWarming, now, p
-			l.report = LoadReport{Latency: new(histogram.Histogram)}
+			l.report = LoadReport{Latency: new(stats.Histogram)}
 		}
 		return ok
 	default:

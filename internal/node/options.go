@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/node/checkpoints"
 	"paxos/internal/transport"
@@ -185,7 +185,7 @@ type Phase struct {
 type LoadReport struct {
 	Acked   uint64 // during the measurement, as are Elapsed and Latency
 	Elapsed time.Duration
-	Latency *histogram.Histogram
+	Latency *stats.Histogram
 	All     uint64 // acknowledged in total, including before and after the measurement
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/base/uplink"
+	"paxos/internal/base/rtt"
 	"paxos/internal/sys/input"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -58,7 +58,7 @@ type Import struct {
 
 	sending *errgroup.Group // at most one goroutine, which owns Journal and the fields below
 	saved   time.Time
-	uplink  *uplink.Gauge
+	uplink  *rtt.Uplink
 }
 
 const (
@@ -138,7 +138,7 @@ func (m *Import) begin(ctx context.Context) {
 	m.unsent = valueGroup{}
 	m.sending = new(errgroup.Group)
 	m.saved = time.Now()
-	m.uplink = uplink.New(uplink.DefaultTimeout)
+	m.uplink = rtt.NewUplink(rtt.DefaultTimeout)
 }
 
 // withGrace returns a context that ends some time after its parent.

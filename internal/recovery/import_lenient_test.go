@@ -11,7 +11,7 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"paxos/internal/server/lenient"
+	"paxos/internal/sys/input"
 	"paxos/server/value"
 )
 
@@ -39,7 +39,7 @@ func (r *pipeRig) refuses(text string, want ...string) {
 func piecesOf(line string, limit int) (pieces []string) {
 	for rest := []byte(line); len(rest) > 0; {
 		var piece value.Value
-		piece, rest = lenient.Cut(rest, limit)
+		piece, rest = input.CutLenient(rest, limit)
 		pieces = append(pieces, piece.String())
 	}
 	return pieces

@@ -3,7 +3,7 @@ package recovery
 import (
 	"bytes"
 
-	"paxos/internal/server/lenient"
+	"paxos/internal/sys/input"
 	"paxos/server/value"
 )
 
@@ -33,12 +33,12 @@ func (l *valueLines) keepAsText(line []byte) (value.Value, error) {
 // nextPiece returns the next piece of the current line. It reads no more of the line than it needs.
 func (l *valueLines) nextPiece() (piece value.Value, err error) {
 	k := l.leniency
-	for l.continues && len(k.rest) < lenient.Reach(l.limit) {
+	for l.continues && len(k.rest) < input.LenientReach(l.limit) {
 		if !l.in.Scan() {
 			return piece, l.scanError(l.line)
 		}
 		k.rest = append(k.rest, l.in.Bytes()...)
 	}
-	piece, k.rest = lenient.Cut(k.rest, l.limit)
+	piece, k.rest = input.CutLenient(k.rest, l.limit)
 	return piece, nil
 }

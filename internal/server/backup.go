@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/backup"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/protocol"
 )
 
@@ -54,7 +54,7 @@ func (x *exchange) backup() error {
 	}
 	// The socket's whole buffer keeps a link to another region busy while the next
 	// chunk is compressed. Limits.Backups bounds the memory that this takes.
-	defer connections.AllowUnsent(x.r)()
+	defer httpx.AllowUnsent(x.r)()
 	out := bufio.NewWriterSize(pieceWriter{x}, pieceBytes)
 	if _, err := backup.Write(out, protocol.RoleServer, cluster, time.Now(), source, nil); err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/testutil/chromium"
-	"paxos/internal/lab/testutil/nginx"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/node"
 	"paxos/internal/server/servertest"
 	"paxos/proposer"
@@ -223,7 +223,7 @@ func TestThePage(t *testing.T) {
 
 // startNginx starts nginx with its default settings in front of f, under the prefix /paxos/, and returns that URL.
 func startNginx(t *testing.T, f *testServer) string {
-	return "http://" + nginx.Start(t, "server { listen 80; location /paxos/ { proxy_pass http://"+f.addr+"/; } }") + "/paxos/"
+	return "http://" + needs.Nginx(t, "server { listen 80; location /paxos/ { proxy_pass http://"+f.addr+"/; } }") + "/paxos/"
 }
 
 func TestBrowsersBehindNginx(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"paxos/internal/server/jsonscan"
-	"paxos/internal/server/lenient"
+	"paxos/internal/sys/input"
 	"paxos/server/value"
 )
 
@@ -273,7 +273,7 @@ func (d *decoder) salvage(start, n int, f *flaw, take takeFunc) error {
 	d.changed++
 	for rest := d.text[start:][:n]; len(rest) > 0; {
 		var piece value.Value
-		piece, rest = lenient.Cut(rest, d.limits.ValueBytes)
+		piece, rest = input.CutLenient(rest, d.limits.ValueBytes)
 		if err := take(piece.Payload()); err != nil {
 			return err
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"paxos/internal/server/lenient"
+	"paxos/internal/sys/input"
 	"paxos/server/value"
 )
 
@@ -244,7 +244,7 @@ func referenceKeep(format bodyFormat, body string) (values []string, wellFormed 
 		}
 		for rest := []byte(text); len(rest) > 0; {
 			var piece value.Value
-			piece, rest = lenient.Cut(rest, tinyLimits.ValueBytes)
+			piece, rest = input.CutLenient(rest, tinyLimits.ValueBytes)
 			values = append(values, piece.String())
 		}
 	}

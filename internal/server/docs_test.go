@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testutil/compat"
-	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx"
 )
 
 // routeNames returns the method and path of each endpoint, including the one for peers.
@@ -61,7 +61,7 @@ func TestEveryErrorCodeIsInTheDocuments(t *testing.T) {
 	must(t, err)
 	spec, err := os.ReadFile("../../docs/openapi.yaml")
 	must(t, err)
-	codes := []string{"bad_request", "unauthorized", browser.Code, "not_found", "method_not_allowed", "conflict", "too_large", "unsupported_media_type", "internal", "other_cluster", codeTrimmed, codeCondition}
+	codes := []string{"bad_request", "unauthorized", httpx.BrowserCode, "not_found", "method_not_allowed", "conflict", "too_large", "unsupported_media_type", "internal", "other_cluster", codeTrimmed, codeCondition}
 	for _, e := range engineErrors {
 		codes = append(codes, e.Code)
 	}

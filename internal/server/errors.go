@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"paxos/internal/base/unsent"
 	"paxos/internal/node"
+	"paxos/internal/node/frontend"
 	"paxos/storage"
 )
 
@@ -104,7 +104,7 @@ func engineFailure(err error) *failure {
 		if errors.Is(err, e.err) {
 			f := e.failure
 			f.Message = err.Error()
-			f.Unsent = e.err == node.ErrExpired && unsent.Is(err)
+			f.Unsent = e.err == node.ErrExpired && frontend.IsUnsent(err)
 			if e.err == node.ErrFull {
 				f.Message += ", so no majority has room; free space, start the servers that are down, or drop old values with paxos trim (POST /v1/trim)"
 			}

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx"
 )
 
 // An EventSource reconnects by itself, but only after a response with status 200, and
@@ -19,7 +19,7 @@ func acceptsEvents(r *http.Request) bool { return qualities(r.Header["Accept"])[
 
 // isEventSource reports whether a request comes from a browser's EventSource, or from a library that imitates it.
 func isEventSource(r *http.Request) bool {
-	return acceptsEvents(r) && (browser.Sent(r) || bypassesCaches(r))
+	return acceptsEvents(r) && (httpx.FromBrowser(r) || bypassesCaches(r))
 }
 
 // bypassesCaches reports whether a request has the header that the standard makes an EventSource send. A plain fetch lacks it.
@@ -51,7 +51,7 @@ func (x *exchange) markPosition(next uint64) error {
 	// Versions 3 and 4 of npm's eventsource keep only the id of an event, and an event needs a data field. The name hides
 	// this event from onmessage, and a field without a colon does not match a search for "data:". A simpler parser
 	// could still take it for a value, so only a client with all the headers of a standard EventSource gets it.
-	if browser.Sent(x.r) && bypassesCaches(x.r) {
+	if httpx.FromBrowser(x.r) && bypassesCaches(x.r) {
 		mark = fmt.Appendf(nil, "event: position\n%s\ndata", mark)
 	}
 	return x.send(append(mark, "\n\n"...))

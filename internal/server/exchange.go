@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"paxos/internal/node"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/list"
 )
 
@@ -128,7 +128,7 @@ func (x *exchange) run(rt *route) error {
 	}
 	if !rt.open {
 		x.shareWithPages()
-		if connections.Excess(x.r) {
+		if httpx.Excess(x.r) {
 			return unavailable("too many connections: close idle ones, or reuse one for many requests").closing()
 		}
 		if err := x.s.authorizeRoute(rt, x.r); err != nil {

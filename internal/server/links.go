@@ -1,8 +1,8 @@
 package server
 
 import (
+	"paxos/internal/discovery"
 	"paxos/internal/node"
-	"paxos/internal/peers/reach"
 )
 
 // figures returns the engine's figures, with the condition by this server's limits, and the links as the status reports them.
@@ -11,7 +11,7 @@ func (s *Server) figures() (node.Figures, bool) {
 	f.Condition, _ = f.Judge(s.limits.MaxStale)
 	var links []node.Link
 	for _, p := range s.peerStatus() {
-		links = append(links, reach.Link(f.Links, p.ID, p.Connected, p.QueuedBytes))
+		links = append(links, discovery.Link(f.Links, p.ID, p.Connected, p.QueuedBytes))
 	}
 	if links != nil { // Options.PeerStatus is optional
 		f.Links = links

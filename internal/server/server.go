@@ -17,9 +17,7 @@ import (
 
 	"paxos/internal/base/scratch"
 	"paxos/internal/core/health"
-	"paxos/internal/sys/httpx/bearer"
-	"paxos/internal/sys/httpx/browser"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
 	"paxos/list"
 	"paxos/protocol"
@@ -32,12 +30,12 @@ type Server struct {
 	id         []byte   // the response to GET /server_id
 	cluster    []string // the value of the header Paxos-Cluster
 	started    time.Time
-	token      bearer.Tokens
-	adminToken bearer.Tokens
-	readToken  bearer.Tokens
+	token      httpx.Tokens
+	adminToken httpx.Tokens
+	readToken  httpx.Tokens
 	bearers    bearers
-	browsers   *browser.Guard // checks the requests that need no token
-	public     bool           // see Options.PublicReads
+	browsers   *httpx.BrowserGuard // checks the requests that need no token
+	public     bool                // see Options.PublicReads
 	peer       http.Handler
 	peerStatus func() []PeerStatus
 	log        hclog.Logger
@@ -57,7 +55,7 @@ type Server struct {
 	watches     budget               // clients
 	backups     budget               // running backups
 	largeReads  *semaphore.Weighted  // bytes of large values that are being sent
-	conns       *connections.Limit
+	conns       *httpx.Limit
 	followers   *pacer       // for watchers near the end of the list
 	replays     *pacer       // for other watchers, and for long responses
 	copies      *pacer       // for backups
@@ -91,7 +89,7 @@ func New(o Options) *Server {
 	s.SetToken(o.Token)
 	s.SetAdminToken(o.AdminToken)
 	s.SetReadToken(o.ReadToken)
-	s.browsers = browser.NewGuard(s.names)
+	s.browsers = httpx.NewBrowserGuard(s.names)
 	if s.peerStatus == nil {
 		s.peerStatus = func() []PeerStatus { return nil }
 	}
@@ -102,7 +100,7 @@ func New(o Options) *Server {
 	s.appends.limit, s.watches.limit = int64(s.limits.Appends), int64(s.limits.Watches)
 	s.backups.limit = int64(s.limits.Backups)
 	s.largeReads = semaphore.NewWeighted(largeReadBytes)
-	s.conns = connections.New(s.limits.Connections, s.limits.ConnectTime)
+	s.conns = httpx.NewLimit(s.limits.Connections, s.limits.ConnectTime)
 	s.followers = newPacer(followersPerProcessor, &s.appends)
 	s.replays = newPacer(replaysPerProcessor, &s.appends)
 	s.copies = newPacer(replaysPerProcessor, &s.appends)
@@ -277,7 +275,7 @@ func (l Limits) withDefaults() Limits {
 	l.IdleTime = cmp.Or(l.IdleTime, 2*time.Minute)
 	l.WriteTime = cmp.Or(l.WriteTime, 30*time.Second)
 	l.Connections = cmp.Or(l.Connections, 4096)
-	l.Connections = connections.Within(l.Connections)
+	l.Connections = httpx.LimitWithin(l.Connections)
 	l.ConnectTime = cmp.Or(l.ConnectTime, time.Second)
 	l.AllBodiesBytes = cmp.Or(l.AllBodiesBytes, 64<<20)
 	l.Appends = cmp.Or(l.Appends, 4096)

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
+	"paxos/internal/discovery"
 	"paxos/internal/node"
 	"paxos/internal/node/metrics"
-	"paxos/internal/peers/reach"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -73,7 +73,7 @@ func (s *Server) peerList(st *node.Status) []listclient.Peer {
 	all := []listclient.Peer{}
 	for _, p := range s.peerStatus() {
 		peer := listclient.Peer{ID: p.ID, Address: p.Address, Connected: p.Connected, QueuedBytes: p.QueuedBytes, Shed: p.Shed, WrongToken: p.WrongToken}
-		link := reach.Link(st.Links, p.ID, p.Connected, p.QueuedBytes)
+		link := discovery.Link(st.Links, p.ID, p.Connected, p.QueuedBytes)
 		peer.RoundTripMillis = link.RoundTrip.Milliseconds()
 		peer.BacklogBytes = int64(link.Backlog)
 		peer.Bad = link.Bad
@@ -180,7 +180,7 @@ func (s *Server) noMajority() string {
 		return "" // without a call to the engine, whose event loop may hang
 	}
 	f, _ := s.engine.Figures()
-	var voters reach.Voters
+	var voters discovery.Voters
 	for _, m := range f.Members {
 		if m.Voter {
 			voters.Add(m.ID, m.Address, m.ID == f.Self.ID || connected[m.ID])

@@ -3,7 +3,7 @@ package server
 import (
 	"net/http"
 
-	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx"
 )
 
 // access is what the token of a request permits. Each level includes the lower ones.
@@ -82,5 +82,5 @@ func unauthorized(message string) *failure {
 }
 
 func forbidden(message string) *failure {
-	return &failure{status: http.StatusForbidden, Code: browser.Code, Outcome: notDone, closeConn: true, Message: message}
+	return &failure{status: http.StatusForbidden, Code: httpx.BrowserCode, Outcome: notDone, closeConn: true, Message: message}
 }

@@ -2,14 +2,14 @@
 // group, waits for datagrams, and reports their maximum size and how many may be in flight.
 // There are five implementations:
 //
-//   - internal/transport/multicast: UDP multicast between processes;
-//   - internal/transport/unicast: UDP to the address of each process, for networks without multicast;
-//   - internal/transport/stream: TCP between list servers, which also reports closed connections;
-//   - internal/transport/shared: one internal/transport/stream for many nodes in a process, which can sleep;
-//   - internal/transport/memory: an in-process network for tests, with loss, duplicates, reordering and
+//   - multicast: UDP multicast between processes;
+//   - unicast: UDP to the address of each process, for networks without multicast;
+//   - stream: TCP between list servers, which also reports closed connections;
+//   - shared: one stream transport for many nodes in a process, which can sleep;
+//   - memory: an in-process network for tests, with loss, duplicates, reordering and
 //     partitions determined by a seed.
 //
-// Package internal/transport/sealed wraps any of them and authenticates datagrams.
+// Package sealed wraps any of them and authenticates datagrams.
 //
 // All implementations follow these rules:
 //

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/base/uplink"
+	"paxos/internal/base/rtt"
 )
 
 // Client is a client of the list servers. Its methods are safe for concurrent use.
@@ -18,7 +18,7 @@ type Client struct {
 	cfg     Config
 	servers servers
 	stretch stretch
-	uplink  *uplink.Gauge
+	uplink  *rtt.Uplink
 	dialer  *dialer
 	own     *http.Transport // nil if Config.Transport was set
 	ctx     context.Context // ends with Close
@@ -55,7 +55,7 @@ func New(cfg Config) (*Client, error) {
 		}
 		c.servers.all = append(c.servers.all, &server{name: name})
 	}
-	c.uplink = uplink.New(cfg.Timeout)
+	c.uplink = rtt.NewUplink(cfg.Timeout)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.dialer = newDialer(c.ctx, cfg, &c.stretch)
 	c.callTimeout = noTimeout

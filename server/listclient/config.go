@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/base/uplink"
+	"paxos/internal/base/rtt"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
 	"paxos/protocol"
@@ -91,7 +91,7 @@ type Config struct {
 }
 
 func (cfg Config) withDefaults() Config {
-	cfg.Timeout = cmp.Or(cfg.Timeout, uplink.DefaultTimeout)
+	cfg.Timeout = cmp.Or(cfg.Timeout, rtt.DefaultTimeout)
 	cfg.DialTimeout = cmp.Or(cfg.DialTimeout, 500*time.Millisecond)
 	cfg.GiveUp = cmp.Or(cfg.GiveUp, time.Minute)
 	cfg.ReadPipeline = cmp.Or(cfg.ReadPipeline, 1)

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 )
@@ -23,7 +23,7 @@ func newTransport(cfg Config, d *dialer) *http.Transport {
 	protocols.SetHTTP1(true) // the servers speak nothing else
 	return &http.Transport{
 		DialContext:         d.dial,
-		TLSClientConfig:     connections.WithoutHTTP2(cfg.TLS),
+		TLSClientConfig:     httpx.WithoutHTTP2(cfg.TLS),
 		TLSHandshakeTimeout: cfg.DialTimeout * maxStretch, // a request may give up sooner
 		Protocols:           &protocols,
 		DisableCompression:  true,

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/base/uplink"
+	"paxos/internal/base/rtt"
 )
 
 // An attempt ends only after silence. docs/reference/retries.md states the rule.
@@ -66,7 +66,7 @@ func (s silence) after(n int) time.Duration {
 	if s.batchBytes == 0 {
 		return s.limit
 	}
-	hidden := float64(min(n, maxHidden)) / float64(uplink.BatchesPerTimeout*s.batchBytes)
+	hidden := float64(min(n, maxHidden)) / float64(rtt.BatchesPerTimeout*s.batchBytes)
 	return s.atServer(n) + time.Duration(hidden*float64(s.limit))
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestASleepEndsWithItsTimeOrItsContext(t *testing.T) {
@@ -34,5 +34,5 @@ func TestASleepEndsWithItsTimeOrItsContext(t *testing.T) {
 }
 
 func TestASleepWithoutTimeSetsNoTimer(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) { _ = Sleep(t.Context(), -time.Second) })
+	ensure.NoExpiredTimer(t, func(t *testing.T) { _ = Sleep(t.Context(), -time.Second) })
 }

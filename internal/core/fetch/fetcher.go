@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/progress"
 	"paxos/internal/base/rtt"
+	"paxos/internal/base/stats"
 	"paxos/protocol"
 )
 
@@ -85,10 +85,10 @@ type Fetcher struct {
 	optional *Blob   // complete or unavailable, not taken
 	ready    []Blob  // complete chunks, not taken
 
-	wanted bool           // WantChunks or WantPieces was called
-	queue  []blobRange    // wanted, but not opened yet
-	count  progress.Count // of the wanted blobs
-	guess  int            // assumed size of a blob of unknown size, in bytes
+	wanted bool        // WantChunks or WantPieces was called
+	queue  []blobRange // wanted, but not opened yet
+	count  stats.Work  // of the wanted blobs
+	guess  int         // assumed size of a blob of unknown size, in bytes
 
 	idle     time.Duration // IdleTimeout of this transfer
 	longest  time.Duration // its longest wait for new data, including one that has timed out
@@ -242,7 +242,7 @@ func (f *Fetcher) take(n int) []Blob {
 }
 
 // Progress counts the chunks and pieces that are wanted, and those that have arrived.
-func (f *Fetcher) Progress() progress.Count { return f.count }
+func (f *Fetcher) Progress() stats.Work { return f.count }
 
 // Done reports whether everything wanted was taken.
 func (f *Fetcher) Done() bool {

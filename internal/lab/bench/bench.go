@@ -12,7 +12,6 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/terminal"
@@ -108,7 +107,7 @@ func (o *Options) measure(ctx context.Context, inFlight, size int) (Cell, error)
 		return cell, err
 	}
 	defer c.Close()
-	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
+	stopSampling := SampleUsage(SampleOptions{Processes: c.Living, Every: sampleEvery})
 	cell.Result, err = o.load(ctx, c, inFlight, size)
 	readings := stopSampling()
 	if err != nil {

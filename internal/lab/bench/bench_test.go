@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/node"
 )
@@ -34,7 +34,7 @@ func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {
 	if _, more := <-parsed.Phases; more {
 		t.Error("more phases than in the JSON")
 	}
-	h := new(histogram.Histogram)
+	h := new(stats.Histogram)
 	h.Add(10*time.Microsecond, 98)
 	h.Add(time.Millisecond, 2)
 	last.Done(node.LoadReport{Acked: 100, Elapsed: 2 * time.Second, Latency: h})

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/sys/terminal"
@@ -51,7 +50,7 @@ func RunCatchUp(ctx context.Context, o Options, entries uint64) (r CatchUpReport
 		return r, err
 	}
 	defer c.Close()
-	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
+	stopSampling := SampleUsage(SampleOptions{Processes: c.Living, Every: sampleEvery})
 	defer stopSampling()
 	b := catchUp{Options: o, cluster: c}
 	if err := b.run(ctx, &r); err != nil {

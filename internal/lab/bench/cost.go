@@ -3,8 +3,6 @@ package bench
 import (
 	"strings"
 	"time"
-
-	"paxos/internal/lab/bench/usage"
 )
 
 // sampleEvery is the interval between two readings of the processes.
@@ -23,7 +21,7 @@ func kindOf(name string) string {
 }
 
 // memoryByRole returns the peak memory of each kind of process.
-func memoryByRole(readings usage.Readings) map[string]Memory {
+func memoryByRole(readings Readings) map[string]Memory {
 	peaks := make(map[string]Memory)
 	for _, r := range readings {
 		for name, f := range r.Each {
@@ -35,7 +33,7 @@ func memoryByRole(readings usage.Readings) map[string]Memory {
 }
 
 // notePeaks raises the peak memory of each server to that in the readings. All servers must have been started.
-func (c *listCluster) notePeaks(readings usage.Readings) {
+func (c *listCluster) notePeaks(readings Readings) {
 	for i := range c.peaks {
 		name := c.Process(i + 1).Name
 		for _, r := range readings {
@@ -45,6 +43,6 @@ func (c *listCluster) notePeaks(readings usage.Readings) {
 }
 
 // cpuPerMillion returns the CPU time of all processes during a load, in seconds per million values.
-func cpuPerMillion(readings usage.Readings, r Result) float64 {
+func cpuPerMillion(readings Readings, r Result) float64 {
 	return readings.CPUBetween(r.Ended.Add(-r.Elapsed), r.Ended).Seconds() / max(float64(r.Values), 1) * 1e6
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"paxos/internal/base/stats"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
@@ -95,7 +94,7 @@ type Sample struct {
 	// CPUSecondsPerMillion is the CPU time of all processes per million commands.
 	CPUSecondsPerMillion float64 `json:"cpu_seconds_per_million"`
 	// Processes are the figures of each process at the end of the sample, by name.
-	Processes map[string]usage.Figures `json:"processes"`
+	Processes map[string]UsageFigures `json:"processes"`
 }
 
 // Anon returns the anonymous memory of all processes, in bytes.
@@ -137,7 +136,7 @@ type growthCluster interface {
 	// open opens the given number of sessions and leaves them idle.
 	open(ctx context.Context, o *GrowthOptions, sessions int) error
 	// load runs commands in one more session.
-	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error)
+	load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, Readings, error)
 	// Check returns an error if a process has ended by itself.
 	Check() error
 	Stop() error
@@ -268,7 +267,7 @@ func ratio(of, to float64) float64 {
 }
 
 // samplesOf combines the results of the load with the readings of the processes.
-func samplesOf(results []Result, readings usage.Readings) (all []Sample) {
+func samplesOf(results []Result, readings Readings) (all []Sample) {
 	sum := uint64(0)
 	for _, r := range results {
 		sum += r.Values

@@ -7,7 +7,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/node"
 	"paxos/internal/sys/config"
@@ -17,8 +16,8 @@ import (
 )
 
 // load generates the load in the leader's process, so there is no leader between two loads.
-func (c roleCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
-	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery, Stores: true})
+func (c roleCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, Readings, error) {
+	stopSampling := SampleUsage(SampleOptions{Processes: c.Living, Every: sampleEvery, Stores: true})
 	results, err := c.loadFromLeader(ctx, o.phases(commands)...)
 	return results, stopSampling(), err
 }
@@ -118,8 +117,8 @@ func (c *listCluster) fillSession(ctx context.Context, size int) error {
 }
 
 // load appends values through one Go client, with one caller per command in flight.
-func (c *listCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
-	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery, Stores: true})
+func (c *listCluster) load(ctx context.Context, o *GrowthOptions, commands uint64) ([]Result, Readings, error) {
+	stopSampling := SampleUsage(SampleOptions{Processes: c.Living, Every: sampleEvery, Stores: true})
 	var results []Result
 	for _, p := range o.phases(commands) {
 		p.Warmup = 0 // only a proposer is new at each load

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"paxos/internal/lab/bench/chart"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/sys/newfile"
 )
 
@@ -19,8 +18,8 @@ func (r *GrowthReport) WritePlots(dir string) error {
 	}
 	return errors.Join(
 		r.plot(dir, "growth-cpu.svg", "CPU time of all processes for a million commands", "seconds", r.perRun(nil, "", cpuOf)),
-		r.plot(dir, "growth-memory.svg", "Anonymous memory of the process of its kind that has most", "MiB", r.perKind(func(f usage.Figures) float64 { return mib(f.Anon) })),
-		r.plot(dir, "growth-disk.svg", "The largest store of its kind", "MiB", r.perKind(func(f usage.Figures) float64 { return mib(f.Disk) })),
+		r.plot(dir, "growth-memory.svg", "Anonymous memory of the process of its kind that has most", "MiB", r.perKind(func(f UsageFigures) float64 { return mib(f.Anon) })),
+		r.plot(dir, "growth-disk.svg", "The largest store of its kind", "MiB", r.perKind(func(f UsageFigures) float64 { return mib(f.Disk) })),
 		r.plot(dir, "growth-rate.svg", "Commands a second", "commands a second", r.perRun(nil, "", func(s *Sample) float64 { return s.PerSecond })),
 		r.plot(dir, "growth-latency.svg", "Latency", "milliseconds", r.perRun(
 			r.perRun(nil, ", p50", func(s *Sample) float64 { return s.P50.Seconds() * 1000 }),
@@ -44,7 +43,7 @@ func (r *GrowthReport) perRun(lines []plotted, suffix string, figure func(*Sampl
 }
 
 // perKind returns a line for each kind of process of each run.
-func (r *GrowthReport) perKind(figure func(usage.Figures) float64) (lines []plotted) {
+func (r *GrowthReport) perKind(figure func(UsageFigures) float64) (lines []plotted) {
 	for i := range r.Long {
 		g := &r.Long[i]
 		for _, kind := range g.kinds() {

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/process"
 )
 
@@ -47,16 +46,16 @@ func TestGrowthComparesTheLastQuarterWithTheFirstAfterTheWarmUp(t *testing.T) {
 
 func TestASampleJoinsWhatTheLoadSawAndWhatWasSeenOfTheProcesses(t *testing.T) {
 	at := func(s int) time.Time { return time.Unix(int64(100+s), 0) }
-	m := usage.Readings{
+	m := Readings{
 		{At: at(0), CPU: time.Second},
-		{At: at(1), CPU: 3 * time.Second, Each: map[string]usage.Figures{"server 1": {Anon: 7}, "server 2": {Anon: 5, Disk: 3}}},
+		{At: at(1), CPU: 3 * time.Second, Each: map[string]UsageFigures{"server 1": {Anon: 7}, "server 2": {Anon: 5, Disk: 3}}},
 		{At: at(2), CPU: 4 * time.Second},
 	}
 	all := samplesOf([]Result{{Values: 1_000_000, Elapsed: time.Second, Ended: at(1)}, {Values: 500_000, Elapsed: time.Second, Ended: at(2)}}, m)
 	if len(all) != 2 || all[0].CPUSecondsPerMillion != 2 || all[1].CPUSecondsPerMillion != 2 || all[1].Commands != 1_500_000 || all[0].PerSecond != 1e6 {
 		t.Fatalf("%+v", all)
 	}
-	if all[0].Anon() != 12 || all[0].Most("server") != (usage.Figures{Anon: 7, Disk: 3}) {
+	if all[0].Anon() != 12 || all[0].Most("server") != (UsageFigures{Anon: 7, Disk: 3}) {
 		t.Errorf("%+v: %d, %+v", all[0], all[0].Anon(), all[0].Most("server"))
 	}
 }
@@ -107,7 +106,7 @@ func grown() *GrowthReport {
 		for i := range 30 {
 			g.Samples = append(g.Samples, Sample{
 				Commands: uint64(i+1) * 1000, PerSecond: 1_234_567, P50: time.Millisecond, P99: 2 * time.Millisecond, CPUSecondsPerMillion: float64(sessions),
-				Processes: map[string]usage.Figures{process + " 1": {Anon: 30 << 20, RSS: 50 << 20, Disk: 70 << 20}},
+				Processes: map[string]UsageFigures{process + " 1": {Anon: 30 << 20, RSS: 50 << 20, Disk: 70 << 20}},
 			})
 		}
 		return g
@@ -175,10 +174,10 @@ func (p *played) Check() error { return p.failed }
 func (p *played) Stop() error  { p.ended = true; return nil }
 func (p *played) Close()       { p.ended = true }
 
-func (p *played) load(_ context.Context, _ *GrowthOptions, commands uint64) ([]Result, usage.Readings, error) {
+func (p *played) load(_ context.Context, _ *GrowthOptions, commands uint64) ([]Result, Readings, error) {
 	*p.log = append(*p.log, fmt.Sprint(commands, " at ", p.cost))
 	end := time.Unix(100, 0)
-	m := usage.Readings{{At: end.Add(-time.Second)}, {At: end, CPU: p.cost * time.Duration(commands)}}
+	m := Readings{{At: end.Add(-time.Second)}, {At: end, CPU: p.cost * time.Duration(commands)}}
 	return []Result{{Values: commands, Elapsed: time.Second, Ended: end}}, m, nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/sys/terminal"
 )
 
@@ -106,10 +105,10 @@ func (g *GrowthRun) kinds() []string {
 }
 
 // Most returns the maximum of each figure over the processes of a kind.
-func (s *Sample) Most(kind string) (most usage.Figures) {
+func (s *Sample) Most(kind string) (most UsageFigures) {
 	for name, f := range s.Processes {
 		if kindOf(name) == kind {
-			most = usage.Figures{RSS: max(most.RSS, f.RSS), Anon: max(most.Anon, f.Anon), Disk: max(most.Disk, f.Disk)}
+			most = UsageFigures{RSS: max(most.RSS, f.RSS), Anon: max(most.Anon, f.Anon), Disk: max(most.Disk, f.Disk)}
 		}
 	}
 	return most

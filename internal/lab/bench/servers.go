@@ -13,9 +13,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/bench/rawhttp"
-	"paxos/internal/lab/bench/usage"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/sys/httpx"
 	"paxos/server/value"
 )
 
@@ -127,7 +126,7 @@ func (c *listCluster) phase(ctx context.Context, op operation, p load.Phase) (Se
 	calls := slices.Repeat([]func(context.Context) error{op.call}, p.InFlight)
 	if op.call == nil {
 		for i := range calls {
-			conn, err := rawhttp.Dial(ctx, op.addresses[i%len(op.addresses)])
+			conn, err := httpx.DialRaw(ctx, op.addresses[i%len(op.addresses)])
 			if err != nil {
 				return ServerCell{}, err
 			}
@@ -138,7 +137,7 @@ func (c *listCluster) phase(ctx context.Context, op operation, p load.Phase) (Se
 			}
 		}
 	}
-	stopSampling := usage.Sample(usage.Options{Processes: c.Living, Every: sampleEvery})
+	stopSampling := SampleUsage(SampleOptions{Processes: c.Living, Every: sampleEvery})
 	measured, err := load.Run(ctx, p, func(ctx context.Context, caller int, _ []byte) error { return calls[caller](ctx) })
 	r := resultOf(measured)
 	readings := stopSampling()

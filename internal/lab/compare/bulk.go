@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
 	"paxos/internal/lab/compare/listload"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 // newBulk returns the command that measures work on a whole list.
@@ -20,7 +20,7 @@ func newBulk() *cobra.Command {
 	var megabytes int
 	var values string
 	var phase time.Duration
-	bulk := compare.Bulk{Appends: compare.Load{Payload: entryBytes, Rate: watchedRate}}
+	bulk := measure.Bulk{Appends: measure.Load{Payload: entryBytes, Rate: watchedRate}}
 	cmd := &cobra.Command{
 		Use:   "bulk",
 		Short: "Compare how fast an empty member catches up, and time backup, restore and import",
@@ -54,9 +54,9 @@ Systems: ` + strings.Join(listSystems(), ", ") + `.`,
 				return err
 			}
 			size := kind.MeanBytes()
-			list := compare.List{Entries: megabytes * 1e6 / size, Bytes: size, Values: values}
-			part := compare.Part{Condition: condition.Host, List: list, Bulk: bulk}
-			return f.measure(cmd, compare.Options{Parts: []compare.Part{part}, Phase: phase})
+			list := measure.List{Entries: megabytes * 1e6 / size, Bytes: size, Values: values}
+			part := measure.Part{Condition: system.OneHost, List: list, Bulk: bulk}
+			return f.measure(cmd, measure.Options{Parts: []measure.Part{part}, Phase: phase})
 		},
 	}
 	flags := cmd.Flags()

@@ -11,8 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/report"
 	"paxos/internal/lab/compare/system"
 )
@@ -20,17 +19,17 @@ import (
 // probe is a row of the table of limits: a load, and what it is compared with.
 type probe struct {
 	system  string
-	load    compare.Load
+	load    measure.Load
 	against []string     // other systems with the same load, of which the fastest counts
-	base    compare.Load // or another load of the same system
+	base    measure.Load // or another load of the same system
 }
 
 // probes returns the rows for a condition.
-func probes(c condition.Condition) (all []probe) {
+func probes(c system.Condition) (all []probe) {
 	const engine = "paxos-engine"
 	switch c.Name {
-	case condition.Host.Name:
-		post := compare.Load{Op: load.Post, Payload: 1000}
+	case system.OneHost.Name:
+		post := measure.Load{Op: load.Post, Payload: 1000}
 		for _, post.InFlight = range []int{2, 4} {
 			atFollower := post
 			atFollower.At = system.Follower
@@ -41,29 +40,29 @@ func probes(c condition.Condition) (all []probe) {
 			everywhere.InFlight, everywhere.Everywhere = callers, true
 			all = append(all, probe{system: "paxos-servers", load: everywhere, base: post})
 		}
-	case condition.Zones.Name:
+	case system.Zones.Name:
 		for _, inFlight := range []int{64, 1024} {
-			all = append(all, probe{system: engine, load: compare.Load{Payload: 64, InFlight: inFlight}, against: []string{"bare"}})
+			all = append(all, probe{system: engine, load: measure.Load{Payload: 64, InFlight: inFlight}, against: []string{"bare"}})
 		}
-	case condition.Regions.Name:
-		lone := compare.Load{Payload: 64, InFlight: 1}
-		all = append(all, probe{system: engine, load: lone}, probe{system: engine, load: compare.Load{Payload: 64, InFlight: 1, At: system.Follower}, base: lone})
+	case system.Regions.Name:
+		lone := measure.Load{Payload: 64, InFlight: 1}
+		all = append(all, probe{system: engine, load: lone}, probe{system: engine, load: measure.Load{Payload: 64, InFlight: 1, At: system.Follower}, base: lone})
 		for _, op := range []load.Op{load.Write, load.Read} {
 			for _, at := range []system.Place{system.Leader, system.Follower} {
-				all = append(all, probe{system: engine, load: compare.Load{Op: op, Payload: 64, Rate: 500, At: at}, base: lone})
+				all = append(all, probe{system: engine, load: measure.Load{Op: op, Payload: 64, Rate: 500, At: at}, base: lone})
 			}
 		}
 		all = append(all,
-			probe{system: engine, load: compare.Load{Payload: 64, InFlight: 8192}},
-			probe{system: "paxos-engine-large", load: compare.Load{Payload: 1 << 20, InFlight: 4}},
-			probe{system: engine, load: compare.Load{Payload: 3500, InFlight: 1024}, against: []string{"raft-wal", "dragonboat", "dragonboat-tan"}})
+			probe{system: engine, load: measure.Load{Payload: 64, InFlight: 8192}},
+			probe{system: "paxos-engine-large", load: measure.Load{Payload: 1 << 20, InFlight: 4}},
+			probe{system: engine, load: measure.Load{Payload: 3500, InFlight: 1024}, against: []string{"raft-wal", "dragonboat", "dragonboat-tan"}})
 	}
 	return all
 }
 
 // newLimits returns the command that measures the probes.
 func newLimits() *cobra.Command {
-	o := compare.Options{Warmup: 200 * time.Millisecond}
+	o := measure.Options{Warmup: 200 * time.Millisecond}
 	var conditions []string
 	var rounds int
 	cmd := &cobra.Command{
@@ -80,18 +79,18 @@ many or large commands in flight. It needs root and about three minutes.`,
 			if rounds < 1 || o.Phase <= 0 {
 				return fmt.Errorf("--rounds %d --phase %s: want more than 0", rounds, o.Phase)
 			}
-			for _, c := range condition.All {
+			for _, c := range system.Conditions {
 				if slices.Contains(conditions, c.Name) {
-					series := compare.Series{Rounds: rounds}
+					series := measure.Series{Rounds: rounds}
 					for _, p := range probes(c) {
-						series.Trials = append(series.Trials, compare.Trial{Load: p.load, Systems: append([]string{p.system}, p.against...)})
+						series.Trials = append(series.Trials, measure.Trial{Load: p.load, Systems: append([]string{p.system}, p.against...)})
 					}
-					o.Parts = append(o.Parts, compare.Part{Condition: c, Series: []compare.Series{series}})
+					o.Parts = append(o.Parts, measure.Part{Condition: c, Series: []measure.Series{series}})
 				}
 			}
 			ctx, cancel := context.WithTimeout(cmd.Context(), 30*time.Minute)
 			defer cancel()
-			raw, err := compare.Run(ctx, o)
+			raw, err := measure.Run(ctx, o)
 			if err != nil {
 				return err
 			}

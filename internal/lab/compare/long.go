@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 // newLong returns the command that measures the list servers over time.
@@ -28,17 +28,17 @@ data is removed when it ends.`,
 		Example: "  go run . long --duration 30s --retain-mb 100 --plots plots",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if duration < compare.Interval || retainMB == 0 {
-				return fmt.Errorf("--duration %s --retain-mb %d: want at least %s and 1", duration, retainMB, compare.Interval)
+			if duration < measure.Interval || retainMB == 0 {
+				return fmt.Errorf("--duration %s --retain-mb %d: want at least %s and 1", duration, retainMB, measure.Interval)
 			}
 			if 2*duration >= f.limit {
 				return fmt.Errorf("--duration %s: two runs exceed --limit %s; raise the limit", duration, f.limit)
 			}
-			keepAll := compare.LongRun{System: "paxos-servers", Load: compare.Load{Payload: 1024, InFlight: 1024}}
+			keepAll := measure.LongRun{System: "paxos-servers", Load: measure.Load{Payload: 1024, InFlight: 1024}}
 			trimmed := keepAll
 			trimmed.MaxBytes = retainMB * 1e6
-			part := compare.Part{Condition: condition.Host, LongRuns: []compare.LongRun{keepAll, trimmed}}
-			return f.measure(cmd, compare.Options{Parts: []compare.Part{part}, Phase: duration})
+			part := measure.Part{Condition: system.OneHost, LongRuns: []measure.LongRun{keepAll, trimmed}}
+			return f.measure(cmd, measure.Options{Parts: []measure.Part{part}, Phase: duration})
 		},
 	}
 	cmd.Flags().DurationVar(&duration, "duration", 3*time.Minute, "how long each of the two runs lasts")

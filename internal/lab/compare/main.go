@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/terminal"
 )
@@ -29,12 +29,12 @@ func main() {
 // newJob returns the command that a comparison runs under each condition.
 func newJob() *cobra.Command {
 	return &cobra.Command{
-		Use:    compare.JobCommand,
+		Use:    measure.JobCommand,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			status := terminal.NewStatus(cmd.ErrOrStderr())
 			defer status.Clear()
-			return compare.RunJob(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), func(what string) { status.Show("%s", what) })
+			return measure.RunJob(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(), func(what string) { status.Show("%s", what) })
 		},
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 )
 
@@ -93,7 +92,7 @@ func (f *readersFlags) run(cmd *cobra.Command) error {
 	if err := f.check(); err != nil {
 		return err
 	}
-	return f.measure(cmd, compare.Options{Parts: []compare.Part{f.part()}, Phase: f.phase, Warmup: f.warmup})
+	return f.measure(cmd, measure.Options{Parts: []measure.Part{f.part()}, Phase: f.phase, Warmup: f.warmup})
 }
 
 func (f *readersFlags) check() error {
@@ -111,9 +110,9 @@ func (f *readersFlags) check() error {
 }
 
 // part returns what the flags ask for.
-func (f *readersFlags) part() compare.Part {
-	var reads, crowds []compare.Load
-	for _, l := range []compare.Load{
+func (f *readersFlags) part() measure.Part {
+	var reads, crowds []measure.Load
+	for _, l := range []measure.Load{
 		{Op: load.ReadAny, Payload: entryBytes, InFlight: readsInFlight},
 		{Op: load.ReadNewest, Payload: entryBytes, InFlight: readsInFlight},
 		{Op: load.ReadPage, Payload: entryBytes, InFlight: 1},
@@ -123,21 +122,21 @@ func (f *readersFlags) part() compare.Part {
 		local.Local = true
 		reads = append(reads, l, local)
 	}
-	beside := []compare.Load{
+	beside := []measure.Load{
 		{Op: load.Watched, Payload: entryBytes, Rate: watchedRate},
 		{Op: load.Watched, Payload: entryBytes, Rate: watchedRate, Watchers: f.watchers},
 		{Op: load.Watched, Payload: entryBytes, Rate: watchedRate, Replayers: consumers},
 	}
 	for _, n := range f.connections {
-		crowds = append(crowds, compare.Load{Op: load.Single, Payload: crowdBytes, InFlight: n})
+		crowds = append(crowds, measure.Load{Op: load.Single, Payload: crowdBytes, InFlight: n})
 	}
-	part := compare.Part{Condition: condition.Host, List: compare.List{Entries: f.megabytes * 1e6 / entryBytes, Bytes: entryBytes}}
+	part := measure.Part{Condition: system.OneHost, List: measure.List{Entries: f.megabytes * 1e6 / entryBytes, Bytes: entryBytes}}
 	// The reads come first, while the list ends with the values of the fill. The
 	// crowds come last, because they append a different amount to each system.
-	for _, loads := range [][]compare.Load{reads, beside, crowds} {
-		series := compare.Series{Rounds: f.rounds}
+	for _, loads := range [][]measure.Load{reads, beside, crowds} {
+		series := measure.Series{Rounds: f.rounds}
 		for _, l := range loads {
-			series.Trials = append(series.Trials, compare.Trial{Load: l, Systems: f.systems})
+			series.Trials = append(series.Trials, measure.Trial{Load: l, Systems: f.systems})
 		}
 		part.Series = append(part.Series, series)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/report"
 )
 
@@ -43,12 +43,12 @@ func (f *runFlags) register(flags *pflag.FlagSet, limit time.Duration) {
 }
 
 // measure runs a comparison, and writes its report.
-func (f *runFlags) measure(cmd *cobra.Command, o compare.Options) error {
+func (f *runFlags) measure(cmd *cobra.Command, o measure.Options) error {
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), f.limit, fmt.Errorf("not done within --limit %s", f.limit))
 	defer cancel()
 	o.Dir = f.dir
 	o.Congestion = f.congestion
-	raw, err := compare.Run(ctx, o)
+	raw, err := measure.Run(ctx, o)
 	if err != nil {
 		return err
 	}

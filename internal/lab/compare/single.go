@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 )
 
@@ -16,8 +16,8 @@ func newSingle() *cobra.Command {
 	var f runFlags
 	var conditions []string
 	var rounds int
-	o := compare.Options{Warmup: 100 * time.Millisecond}
-	trial := compare.Trial{Load: compare.Load{Payload: 64, InFlight: 1}}
+	o := measure.Options{Warmup: 100 * time.Millisecond}
+	trial := measure.Trial{Load: measure.Load{Payload: 64, InFlight: 1}}
 	cmd := &cobra.Command{
 		Use:   "single",
 		Short: "Compare one write at a time",
@@ -34,7 +34,7 @@ next. So it has many short rounds. The defaults need root and about four minutes
 			if rounds < 1 || o.Phase <= 0 {
 				return fmt.Errorf("--rounds %d --phase %s: want more than 0", rounds, o.Phase)
 			}
-			o.Parts = partsUnder(conditions, compare.Series{Trials: []compare.Trial{trial}, Rounds: rounds})
+			o.Parts = partsUnder(conditions, measure.Series{Trials: []measure.Trial{trial}, Rounds: rounds})
 			return f.measure(cmd, o)
 		},
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 // newWAL returns the command that compares write-ahead logs.
@@ -29,13 +29,13 @@ fails unless every record comes back. The defaults need about two minutes.`,
 			if rounds < 1 || batches < 1 {
 				return fmt.Errorf("--rounds %d --batches %d: want more than 0", rounds, batches)
 			}
-			fills := []compare.LogFill{
+			fills := []measure.LogFill{
 				{Commits: 20 * batches, PerSync: 1, Payload: 64},
 				{Commits: 2 * batches, PerSync: 1024, Payload: 64},
 				{Commits: batches, PerSync: 1024, Payload: 1024},
 			}
-			part := compare.Part{Condition: condition.Host, Logs: compare.Logs{Fills: fills, Rounds: rounds}}
-			return f.measure(cmd, compare.Options{Parts: []compare.Part{part}})
+			part := measure.Part{Condition: system.OneHost, Logs: measure.Logs{Fills: fills, Rounds: rounds}}
+			return f.measure(cmd, measure.Options{Parts: []measure.Part{part}})
 		},
 	}
 	cmd.Flags().IntVar(&rounds, "rounds", 9, "how often each log is written and replayed; medians count")

@@ -8,8 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 )
 
@@ -104,7 +103,7 @@ func (f *comparisonFlags) run(cmd *cobra.Command) error {
 	if err := f.check(); err != nil {
 		return err
 	}
-	return f.measure(cmd, compare.Options{Parts: f.parts(), Phase: f.phase, Warmup: f.warmup})
+	return f.measure(cmd, measure.Options{Parts: f.parts(), Phase: f.phase, Warmup: f.warmup})
 }
 
 func (f *comparisonFlags) check() error {
@@ -151,7 +150,7 @@ func defaultSystems() (names []string) {
 }
 
 func conditionNames() (names []string) {
-	for _, c := range condition.All {
+	for _, c := range system.Conditions {
 		names = append(names, c.Name)
 	}
 	return names
@@ -170,23 +169,23 @@ func checkConditions(names []string) error {
 }
 
 // parts returns what the flags ask for.
-func (f *comparisonFlags) parts() []compare.Part {
-	open := compare.Series{Rounds: min(f.latencyRounds, f.rounds)}
-	closed := compare.Series{Rounds: f.rounds}
-	add := func(s *compare.Series, l compare.Load) {
-		s.Trials = append(s.Trials, compare.Trial{Load: l, Systems: f.systems})
+func (f *comparisonFlags) parts() []measure.Part {
+	open := measure.Series{Rounds: min(f.latencyRounds, f.rounds)}
+	closed := measure.Series{Rounds: f.rounds}
+	add := func(s *measure.Series, l measure.Load) {
+		s.Trials = append(s.Trials, measure.Trial{Load: l, Systems: f.systems})
 	}
 	for _, payload := range f.payloads {
 		for _, inFlight := range f.inFlight {
-			add(&closed, compare.Load{Payload: payload, InFlight: inFlight})
+			add(&closed, measure.Load{Payload: payload, InFlight: inFlight})
 		}
 	}
 	if f.follower {
-		add(&closed, compare.Load{Payload: f.payloads[0], InFlight: slices.Max(f.inFlight), At: system.Follower})
+		add(&closed, measure.Load{Payload: f.payloads[0], InFlight: slices.Max(f.inFlight), At: system.Follower})
 	}
 	for _, rate := range slices.Sorted(slices.Values(f.rates)) {
 		if rate > 0 {
-			add(&open, compare.Load{Payload: f.payloads[0], Rate: rate})
+			add(&open, measure.Load{Payload: f.payloads[0], Rate: rate})
 		}
 	}
 	parts := partsUnder(f.conditions, closed, open)
@@ -195,10 +194,10 @@ func (f *comparisonFlags) parts() []compare.Part {
 }
 
 // partsUnder returns a part with the same series for each of the named conditions.
-func partsUnder(conditions []string, series ...compare.Series) (parts []compare.Part) {
-	for _, c := range condition.All {
+func partsUnder(conditions []string, series ...measure.Series) (parts []measure.Part) {
+	for _, c := range system.Conditions {
 		if slices.Contains(conditions, c.Name) {
-			parts = append(parts, compare.Part{Condition: c, Series: series})
+			parts = append(parts, measure.Part{Condition: c, Series: series})
 		}
 	}
 	return parts

@@ -9,30 +9,27 @@ import (
 	"testing"
 )
 
-// layers are those of architecture.md, from the bottom. A package belongs to the layer of its longest
-// prefix, and may import its own layer and those below. So the product never imports tooling.
+// layers are those of architecture.md, from the bottom. A package belongs to the layer of its
+// folder, and may import its own layer and those below. So the product never imports tooling.
 var layers = []struct {
 	name     string
 	prefixes []string
 }{
-	{"vocabulary", []string{"protocol", "internal/base"}},
+	{"vocabulary", []string{"protocol", "server/value", "internal/base"}},
 	{"cores", []string{"acceptor", "proposer", "learner", "client", "list", "internal/core"}},
 	{"system", []string{"vfs", "internal/sys"}},
-	{"disk and network", []string{"wal", "storage", "transport", "internal/folder",
-		"internal/transport/sleep", // internal/transport/shared runs it
-	}},
-	{"runtime", []string{"node", "inspect"}},
-	{"interfaces", []string{"engine", "server", "internal/peers",
-		"internal/folder/backup",      // engines and servers write backups
-		"internal/server/lenient", // it makes values
-		"internal/sys/httpx/page",            // the server's page shares its style and script
-	}},
-	{"operations", []string{"recovery", "examples"}},
+	{"disk and network", []string{"wal", "storage", "internal/transport", "internal/folder"}},
+	{"runtime", []string{"internal/node", "inspect"}},
+	{"interfaces", []string{"engine", "server/listclient", "internal/apply", "internal/discovery", "internal/server"}},
+	{"operations", []string{"internal/recovery", "examples"}},
 	{"local clusters", []string{"internal/lab/local"}},
 	{"benchmarks", []string{"internal/lab/bench"}},
-	{"tooling", []string{"sim", "enginetest", "play", "internal/lab"}},
+	{"tooling", []string{
+		"enginetest", "internal/lab/ailment", "internal/lab/fault", "internal/lab/history", "internal/lab/maelstrom",
+		"internal/lab/play", "internal/lab/sim", "internal/lab/testbed", "internal/lab/torture", "internal/lab/transcript",
+	}},
 	{"program", []string{"cmd"}},
-	{"tests", []string{"docs", "harness", "sdk", "internal/lab/testutil"}},
+	{"tests", []string{"harness", "sdk", "internal/lab/manual", "internal/lab/testutil"}},
 }
 
 // deterministic are the prefixes of the packages that the simulator must be able to repeat.
@@ -53,15 +50,27 @@ func hasPathPrefix(path, prefix string) bool {
 
 // layerOf returns the index of a package's layer, or -1 if it has none.
 func layerOf(path string) int {
-	layer, longest := -1, 0
 	for i, l := range layers {
-		for _, prefix := range l.prefixes {
-			if hasPathPrefix(path, prefix) && len(prefix) > longest {
-				layer, longest = i, len(prefix)
+		if slices.ContainsFunc(l.prefixes, func(prefix string) bool { return hasPathPrefix(path, prefix) }) {
+			return i
+		}
+	}
+	return -1
+}
+
+// A package that would rank differently from its folder belongs into another folder.
+func TestNoLayerMakesAnException(t *testing.T) {
+	var all []string
+	for _, l := range layers {
+		all = append(all, l.prefixes...)
+	}
+	for i, inner := range all {
+		for j, outer := range all {
+			if i != j && hasPathPrefix(inner, outer) {
+				t.Errorf("%s has a layer of its own, but lies in %s", inner, outer)
 			}
 		}
 	}
-	return layer
 }
 
 // A package that has moved would silently leave the check.

@@ -20,7 +20,7 @@ var shouted = regexp.MustCompile(`"([A-Z]{3,} [A-Z ]+[A-Z]): (?:any|whoever)`)
 func TestEveryWarningIsInTheManual(t *testing.T) {
 	manual := read(t, "docs/reference/troubleshooting.md")
 	found := 0
-	for _, room := range []string{"cmd/paxos", "engine", "node", "server", "transport"} {
+	for _, room := range []string{"cmd/paxos", "engine", "server", "internal/apply", "internal/node", "internal/server", "internal/transport"} {
 		for _, line := range warnings(t, room) {
 			found++
 			if !strings.Contains(manual, "`"+line) {

@@ -7,11 +7,11 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 )
 
 func TestSearchFindsADisagreementForEachBreak(t *testing.T) {
-	for _, b := range race.First(1, breaks) {
+	for _, b := range size.FirstWithRace(1, breaks) {
 		t.Run(b.Name, func(t *testing.T) {
 			s := search{setup: Setup{Break: b.Name, Servers: 3}}
 			for !s.step() {

@@ -5,14 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/testutil/race"
 	"paxos/internal/lab/testutil/size"
 	"paxos/internal/node"
 )
 
 func TestWatchedServersCompareTheirStatesAndClaimTheLeadership(t *testing.T) {
 	t.Parallel()
-	missing := race.First(1, []string{"states compared by servers", "claims of the leadership"})
+	missing := size.FirstWithRace(1, []string{"states compared by servers", "claims of the leadership"})
 	for seed := uint64(1); seed <= 100 && len(missing) > 0; seed++ {
 		counts := sound(t, Options{Seed: seed, Shape: ShapeWatched}).Counts
 		missing = slices.DeleteFunc(missing, func(what string) bool { return counts[what] > 0 })

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/net/nettest"
 
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/internal/lab/testutil/race"
 )
 
 var must = ensure.NoError
@@ -131,7 +130,7 @@ func TestAPartitionAndAPowerCutBreakConnections(t *testing.T) {
 }
 
 func TestANetworkWithoutDelayRefusesAtOnce(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) {
+	ensure.NoExpiredTimer(t, func(t *testing.T) {
 		if _, err := NewNetwork(0).Dial(t.Context(), "a:1", "b:1"); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Error(err)
 		}

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/base/unsent"
 	"paxos/protocol"
 )
 
@@ -75,7 +74,7 @@ func (f *Frontend) LastApplied(handle protocol.SessionID) (last protocol.Seq) {
 func (f *Frontend) AppendIn(now protocol.Time, handle protocol.SessionID, first protocol.Seq, c *Call) {
 	id, known := f.sessionOf(handle)
 	if !known {
-		f.retryAfterBarrier(c, unsent.Mark(ErrExpired), func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
+		f.retryAfterBarrier(c, markUnsent(ErrExpired), func(now protocol.Time) { f.AppendIn(now, handle, first, c) })
 		return
 	}
 	if len(c.payloads) == 0 {

@@ -5,4 +5,9 @@
 //   - [Call] is what a client waits for. It is the only part that another goroutine touches.
 //   - [Proposal] is a call with one payload whose memory is reused, for programs that embed the
 //     engine. An [Admission] lets their callers wait where others are refused.
+//
+// unsent.go marks the error of a request that has not left its process.
+//
+// The outcome of some errors is unknown because an earlier copy of the request may have taken
+// effect. With this mark, a client that has sent no earlier copy knows that nothing was done.
 package frontend

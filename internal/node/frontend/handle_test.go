@@ -6,7 +6,6 @@ import (
 	"hash/crc32"
 	"testing"
 
-	"paxos/internal/base/unsent"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -97,10 +96,10 @@ func TestOnlyACallThatWasNotSentReportsThatWithAnExpiredSession(t *testing.T) {
 		d.openSession(protocol.Nonce{101, byte(n), byte(n >> 8)})
 	}
 	d.decide(late...)
-	if !errors.Is(inFlight.Err, ErrExpired) || unsent.Is(inFlight.Err) {
-		t.Errorf("in flight: %v, unsent: %v", inFlight.Err, unsent.Is(inFlight.Err))
+	if !errors.Is(inFlight.Err, ErrExpired) || IsUnsent(inFlight.Err) {
+		t.Errorf("in flight: %v, unsent: %v", inFlight.Err, IsUnsent(inFlight.Err))
 	}
-	if err := d.appendIn(handle, 1); !errors.Is(err, ErrExpired) || !unsent.Is(err) {
-		t.Errorf("afterwards: %v, unsent: %v", err, unsent.Is(err))
+	if err := d.appendIn(handle, 1); !errors.Is(err, ErrExpired) || !IsUnsent(err) {
+		t.Errorf("afterwards: %v, unsent: %v", err, IsUnsent(err))
 	}
 }

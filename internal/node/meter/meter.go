@@ -1,7 +1,7 @@
 package meter
 
 import (
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -14,12 +14,12 @@ import (
 type Meter struct {
 	clock func() protocol.Time
 
-	Syncs       *histogram.Fixed // nanoseconds per group commit
-	Records     *histogram.Fixed // per group commit
-	Bytes       *histogram.Fixed // per group commit
-	Commits     *histogram.Fixed // nanoseconds; nil without a proposer
-	Commands    *histogram.Fixed // per value
-	Checkpoints *histogram.Fixed // nanoseconds
+	Syncs       *stats.FixedHistogram // nanoseconds per group commit
+	Records     *stats.FixedHistogram // per group commit
+	Bytes       *stats.FixedHistogram // per group commit
+	Commits     *stats.FixedHistogram // nanoseconds; nil without a proposer
+	Commands    *stats.FixedHistogram // per value
+	Checkpoints *stats.FixedHistogram // nanoseconds
 
 	proposed []proposal // the latest ones, indexed by instance
 
@@ -55,10 +55,10 @@ func New(clock func() protocol.Time, proposes bool) *Meter {
 	m := &Meter{
 		clock:       clock,
 		Syncs:       Latencies(),
-		Records:     histogram.NewFixed(histogram.Steps(1, 10_000)),
-		Bytes:       histogram.NewFixed(histogram.Steps(100, 1_000_000)),
-		Commands:    histogram.NewFixed(histogram.Steps(1, 10_000)),
-		Checkpoints: histogram.NewFixed(histogram.Steps(millisecond, 100*second)),
+		Records:     stats.NewFixedHistogram(stats.Steps(1, 10_000)),
+		Bytes:       stats.NewFixedHistogram(stats.Steps(100, 1_000_000)),
+		Commands:    stats.NewFixedHistogram(stats.Steps(1, 10_000)),
+		Checkpoints: stats.NewFixedHistogram(stats.Steps(millisecond, 100*second)),
 	}
 	if proposes {
 		m.proposed = make([]proposal, proposals)
@@ -68,8 +68,8 @@ func New(clock func() protocol.Time, proposes bool) *Meter {
 }
 
 // Latencies returns a histogram for times from 10 µs to 10 s, in nanoseconds.
-func Latencies() *histogram.Fixed {
-	return histogram.NewFixed(histogram.Steps(10*microsecond, 10*second))
+func Latencies() *stats.FixedHistogram {
+	return stats.NewFixedHistogram(stats.Steps(10*microsecond, 10*second))
 }
 
 // since returns the time from began to now in nanoseconds, at least 0.

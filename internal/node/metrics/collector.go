@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/node"
 )
 
@@ -55,15 +55,15 @@ func linkGauge(name, help string, of func(node.Link) float64) metric {
 }
 
 // seconds returns a histogram that counts nanoseconds and exports seconds.
-func seconds(name, help string, of func(*node.Histograms) histogram.Counts) metric {
+func seconds(name, help string, of func(*node.Histograms) stats.Counts) metric {
 	return distribution(name, help, 1e9, of)
 }
 
-func sizes(name, help string, of func(*node.Histograms) histogram.Counts) metric {
+func sizes(name, help string, of func(*node.Histograms) stats.Counts) metric {
 	return distribution(name, help, 1, of)
 }
 
-func distribution(name, help string, unit float64, of func(*node.Histograms) histogram.Counts) metric {
+func distribution(name, help string, unit float64, of func(*node.Histograms) stats.Counts) metric {
 	return metric{name, prometheus.NewDesc(name, help, nil, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {
 		c := of(&f.Histograms)
 		buckets := make(map[float64]uint64, len(c.Bounds))

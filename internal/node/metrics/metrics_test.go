@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/node"
 	"paxos/internal/transport"
 	"paxos/learner"
@@ -34,7 +34,7 @@ func page(t *testing.T, f node.Figures, known bool) string {
 
 // server returns the figures of a list server, with a different value in most fields.
 func server() node.Figures {
-	sync := histogram.NewFixed(histogram.Steps(10_000, 10_000_000_000))
+	sync := stats.NewFixedHistogram(stats.Steps(10_000, 10_000_000_000))
 	for _, d := range []time.Duration{5 * time.Microsecond, 71 * time.Microsecond, time.Minute} {
 		sync.Add(uint64(d))
 	}

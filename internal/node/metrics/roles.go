@@ -2,7 +2,7 @@ package metrics
 
 import (
 	"paxos/acceptor"
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 	"paxos/internal/node"
 )
 
@@ -43,7 +43,7 @@ var proposing = []metric{
 	count("paxos_leaderships_total", "Elections that this process won.", func(f *node.Figures) uint64 { return f.Proposer.Leaderships }),
 	count("paxos_step_downs_total", "Leaderships of this process that ended.", func(f *node.Figures) uint64 { return f.Proposer.StepDowns }),
 	count("paxos_yields_total", "Leaderships that this process handed over; also counted as step-downs.", func(f *node.Figures) uint64 { return f.Proposer.Transfers }),
-	seconds("paxos_commit_seconds", "Seconds from the proposal of a value until the leader has applied it.", func(h *node.Histograms) histogram.Counts { return h.Commits }),
+	seconds("paxos_commit_seconds", "Seconds from the proposal of a value until the leader has applied it.", func(h *node.Histograms) stats.Counts { return h.Commits }),
 	count("paxos_proposed_values_total", "Values proposed, without no-ops and retransmissions.", func(f *node.Figures) uint64 { return f.Proposer.Values }),
 	count("paxos_proposed_commands_total", "Commands in the values proposed.", func(f *node.Figures) uint64 { return f.Proposer.Commands }),
 	count("paxos_proposed_bytes_total", "Bytes in the values proposed.", func(f *node.Figures) uint64 { return f.Proposer.Bytes }),
@@ -90,5 +90,5 @@ var submitting = []metric{
 	gauge("paxos_client_outstanding", "Values not acknowledged yet.", func(f *node.Figures) float64 { return float64(f.Client.Outstanding) }),
 	gauge("paxos_client_session_open", "1 while there is a session that awaits no renewal.", func(f *node.Figures) float64 { return boolValue(f.Client.Session) }),
 	gauge("paxos_client_retransmit_timeout_seconds", "Seconds without an answer until values are sent again.", func(f *node.Figures) float64 { return f.Client.RTO.Seconds() }),
-	seconds("paxos_client_acknowledge_seconds", "Seconds from sending a value to its acknowledgement; one value at a time is measured.", func(h *node.Histograms) histogram.Counts { return h.Acks }),
+	seconds("paxos_client_acknowledge_seconds", "Seconds from sending a value to its acknowledgement; one value at a time is measured.", func(h *node.Histograms) stats.Counts { return h.Acks }),
 }

@@ -9,4 +9,6 @@
 // another depends only on the seed and the faults, not on other members. A test that runs in one
 // goroutine and receives with Poll is deterministic. With several goroutines, only the
 // interleaving of different senders varies.
+//
+// [CheckContract] tests what package transport promises of every transport.
 package memory

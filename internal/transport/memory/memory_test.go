@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/transport"
-	"paxos/internal/transport/contract"
 	"paxos/protocol"
 )
 
@@ -226,7 +225,7 @@ func TestTooLargeDatagramIsCountedAndNotSent(t *testing.T) {
 }
 
 func TestWhatEndsReceive(t *testing.T) {
-	contract.Test(t, func(*testing.T) (sender, receiver transport.Transport) {
+	CheckContract(t, func(*testing.T) (sender, receiver transport.Transport) {
 		n := NewNetwork(1)
 		return n.Join(), n.Join(acceptors)
 	})
@@ -246,7 +245,7 @@ func TestImpossibleProbabilityPanics(t *testing.T) {
 }
 
 func TestATimeThatHasPassedNeedsNoTimer(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) {
+	ensure.NoExpiredTimer(t, func(t *testing.T) {
 		m := NewNetwork(1).Join(clients)
 		m.WakeAt(time.Now().Add(-time.Second))
 		if _, err := m.Receive(nil); err != nil {

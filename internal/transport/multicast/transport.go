@@ -14,9 +14,8 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/sys/system"
 	"paxos/internal/transport"
-	"paxos/internal/transport/udp"
-	"paxos/internal/transport/waker"
 	"paxos/protocol"
 )
 
@@ -30,7 +29,7 @@ type Transport struct {
 	udp     *net.UDPConn // sends to all groups
 	addrs   [protocol.Groups]net.Addr
 	sending sync.Mutex // guards sender
-	sender  udp.Sender
+	sender  Sender
 
 	receiving sync.Mutex // guards the fields used by receive.go
 	groups    []protocol.Group
@@ -39,7 +38,7 @@ type Transport struct {
 
 	closed  atomic.Bool
 	done    chan struct{} // closed by Close
-	waker   waker.Waker   // ends poll
+	waker   system.Waker  // ends poll
 	closing sync.Mutex    // held to use sockets outside Receive, and to close them
 	sockets []int         // of groups, in the same order; nil after Close
 
@@ -76,7 +75,7 @@ func (t *Transport) open(o Options) (err error) {
 	if t.udp, err = net.ListenUDP("udp4", &local); err != nil {
 		return fmt.Errorf("multicast: opening the send socket: %w", err)
 	}
-	t.sender = udp.Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho, WaitOnce: true}
+	t.sender = Sender{Conn: ipv4.NewPacketConn(t.udp), Counters: &t.counters, Lost: t.cancelEcho, WaitOnce: true}
 	if err := setupSend(t.udp, t.sender.Conn, t.ifi, o.TTL, o.SendBuffer); err != nil {
 		return err
 	}

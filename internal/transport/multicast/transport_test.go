@@ -10,7 +10,7 @@ import (
 
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/transport"
-	"paxos/internal/transport/contract"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
 )
 
@@ -192,7 +192,7 @@ func TestOverflowOfTheReceiveBufferIsCounted(t *testing.T) {
 }
 
 func TestWhatEndsReceive(t *testing.T) {
-	contract.Test(t, func(t *testing.T) (sender, receiver transport.Transport) {
+	memory.CheckContract(t, func(t *testing.T) (sender, receiver transport.Transport) {
 		return pair(t, onLoopback(groups(), clients, acceptors))
 	})
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
 	"paxos/internal/transport"
 	"paxos/internal/transport/sleep"
@@ -28,7 +28,7 @@ type Options struct {
 	Self      string // host:port at which the other hosts reach this one
 	Log       hclog.Logger
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
-	DialBack  *connections.DialBack
+	DialBack  *httpx.DialBack
 	Header    http.Header
 	AddHeader func(http.Header)
 	Authorize func(*http.Request) error

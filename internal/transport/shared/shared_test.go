@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/internal/lab/testutil/race"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -139,7 +138,7 @@ func TestAClosedNodeLeavesTheConnectionsToTheOthers(t *testing.T) {
 }
 
 func TestAnAlarmInThePastEndsReceiveAtOnce(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) {
+	ensure.NoExpiredTimer(t, func(t *testing.T) {
 		n := newTransport(nil, 1)
 		n.WakeAt(n.Now().Add(-time.Second))
 		if _, err := n.Receive(nil); err != nil {

@@ -10,8 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/sys/httpx/bearer"
-	"paxos/internal/sys/httpx/response"
+	"paxos/internal/sys/httpx"
 	"paxos/protocol"
 )
 
@@ -63,7 +62,7 @@ func (t *Transport) check(r *http.Request) (protocol.NodeID, *refusal) {
 		return 0, &refusal{http.StatusMethodNotAllowed, "method_not_allowed", "peers must connect with GET"}
 	}
 	if authorize := t.options.Authorize; authorize != nil {
-		if err := authorize(r); errors.Is(err, bearer.ErrPeerToken) {
+		if err := authorize(r); errors.Is(err, httpx.ErrPeerToken) {
 			return 0, &refusal{http.StatusUnauthorized, "unauthorized", err.Error()}
 		} else if err != nil {
 			return 0, &refusal{http.StatusForbidden, "forbidden", err.Error()}
@@ -138,7 +137,7 @@ func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, no *refusal) 
 		w.Header().Set("Upgrade", upgradeToken)
 		w.Header().Set("Connection", "Upgrade")
 	}
-	response.Refuse(w, no.status, no.code, no.message)
+	httpx.Refuse(w, no.status, no.code, no.message)
 }
 
 // upgradeResponse is the response that allows the peer to send frames.

@@ -13,9 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/sys/httpx/bearer"
-	"paxos/internal/sys/httpx/connections"
-	"paxos/internal/sys/httpx/response"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/system"
 )
 
@@ -102,13 +100,13 @@ func (p *peer) upgrade(conn net.Conn, r *route) error {
 		return fmt.Errorf("requesting the upgrade: %w", err)
 	}
 	from := bufio.NewReader(io.LimitReader(conn, answerBytes))
-	answer, err := response.Read(from, request)
+	answer, err := httpx.ReadResponse(from, request)
 	if err != nil {
 		return fmt.Errorf("waiting for the upgrade: %w", err)
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode == http.StatusUnauthorized {
-		return fmt.Errorf("refused: %s: %w", answer.Status, bearer.ErrPeerToken)
+		return fmt.Errorf("refused: %s: %w", answer.Status, httpx.ErrPeerToken)
 	}
 	if answer.StatusCode != http.StatusSwitchingProtocols || answer.Proto != "HTTP/1.1" { // only 1.1 has upgrades
 		text, _ := io.ReadAll(io.LimitReader(answer.Body, 1<<10)) // use the text read so far
@@ -145,7 +143,7 @@ func abort(conn net.Conn) {
 // setTCPOptions sets options that detect dead connections quickly. The connection also works
 // without them, so errors are ignored.
 func setTCPOptions(conn net.Conn, ack time.Duration) {
-	tcp, _ := connections.UnderlyingTCP(conn)
+	tcp, _ := httpx.UnderlyingTCP(conn)
 	if tcp == nil {
 		return
 	}

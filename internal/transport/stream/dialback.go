@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 )
 
 const (
@@ -35,7 +35,7 @@ func (t *Transport) hasName() bool {
 }
 
 // offer adds to an upgrade request on conn where this server listens. It does nothing if d is nil.
-func offer(d *connections.DialBack, h http.Header, conn net.Conn) {
+func offer(d *httpx.DialBack, h http.Header, conn net.Conn) {
 	if d == nil {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/protocol"
 )
 
@@ -35,7 +35,7 @@ func TestOnlyAMemberWithANameAndADirectConnectionIsDialledBack(t *testing.T) {
 		"no IP listener":    {"n2:5000", "", "n2:5000", source, ""},
 	} {
 		header := make(http.Header)
-		back := connections.DialBack{Self: c.self, Listener: net.TCPAddrFromAddrPort(ipAndPort(c.listener))}
+		back := httpx.DialBack{Self: c.self, Listener: net.TCPAddrFromAddrPort(ipAndPort(c.listener))}
 		offer(&back, header, connFrom{source: source})
 		if got := offered(header, c.member, c.remote); got != ipAndPort(c.want) {
 			t.Errorf("%s: got %v, want %q", name, got, c.want)
@@ -81,7 +81,7 @@ func (c *namedCluster) start(id protocol.NodeID, at string) *server {
 	must(c.t, err)
 	o := options(id)
 	o.Dial = func(ctx context.Context, to string) (net.Conn, error) { return c.Dial(ctx, at, to) }
-	o.DialBack = &connections.DialBack{Self: members[id], Listener: listener.Addr(), Dial: func(ctx context.Context, _, to string) (net.Conn, error) {
+	o.DialBack = &httpx.DialBack{Self: members[id], Listener: listener.Addr(), Dial: func(ctx context.Context, _, to string) (net.Conn, error) {
 		c.dialsBack.Add(1)
 		return o.Dial(ctx, to)
 	}}

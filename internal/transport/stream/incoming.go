@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"net"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -40,7 +40,7 @@ type source interface {
 
 // newSource returns the source for a connection. buffer is Options.ReceiveBuffer.
 func newSource(conn net.Conn, buffer int) (source, error) {
-	if tcp, plain := connections.UnderlyingTCP(conn); plain {
+	if tcp, plain := httpx.UnderlyingTCP(conn); plain {
 		return newSocket(tcp, buffer)
 	}
 	return newRelay(conn), nil

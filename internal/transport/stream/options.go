@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )
@@ -58,7 +58,7 @@ type Options struct {
 	// ctx is done. The default is plain TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// DialBack is set by package engine; see "Stale names". Other programs leave it nil.
-	DialBack *connections.DialBack
+	DialBack *httpx.DialBack
 	// Header is added to each upgrade request, for Authorize and Transport.LastHeader on the other side.
 	Header http.Header
 	// AddHeader, if not nil, adds to the header of each upgrade request what changes over time.
@@ -98,6 +98,6 @@ func DialTLS(config *tls.Config) func(ctx context.Context, address string) (net.
 		if err != nil {
 			return nil, err
 		}
-		return connections.Encrypt(ctx, conn, address, config)
+		return httpx.Encrypt(ctx, conn, address, config)
 	}
 }

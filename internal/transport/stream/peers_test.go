@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -272,5 +272,5 @@ func TestAPeerWhoseProcessEndsIsReportedOnce(t *testing.T) {
 }
 
 func TestAnAttemptLongerThanTheIntervalIsRepeatedAtOnce(t *testing.T) {
-	race.NoExpiredTimer(t, func(t *testing.T) { new(peer).wait(t.Context(), -time.Second) })
+	ensure.NoExpiredTimer(t, func(t *testing.T) { new(peer).wait(t.Context(), -time.Second) })
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"paxos/internal/base/rtt"
-	"paxos/internal/sys/httpx/bearer"
+	"paxos/internal/sys/httpx"
 )
 
 // run keeps the peer connected until ctx ends.
@@ -32,7 +32,7 @@ func (p *peer) run(ctx context.Context) {
 		}
 		p.mu.Lock()
 		p.lastError = err.Error()
-		p.wrongToken = errors.Is(err, bearer.ErrPeerToken)
+		p.wrongToken = errors.Is(err, httpx.ErrPeerToken)
 		newlyRefused := p.wrongToken && !wasRefused // the first failure may have been that the peer was down
 		wasRefused = p.wrongToken
 		p.mu.Unlock()

@@ -10,7 +10,6 @@ import (
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/system"
 	"paxos/internal/transport"
-	"paxos/internal/transport/waker"
 	"paxos/protocol"
 )
 
@@ -60,7 +59,7 @@ type Transport struct {
 	relays       []*incoming       // all other connections
 	disconnected []protocol.NodeID // peers whose connections closed during the last Receive
 
-	waker   waker.Waker
+	waker   system.Waker
 	changed atomic.Bool // accepted or dropped changed since the last refresh
 
 	mu       sync.Mutex // lock order: receiving, mu, then the mutex of a peer

@@ -12,7 +12,7 @@ import (
 
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/transport"
-	"paxos/internal/transport/contract"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
 )
 
@@ -120,7 +120,7 @@ func TestDataBelongsToTheReceiverForEver(t *testing.T) {
 }
 
 func TestWhatEndsReceive(t *testing.T) {
-	contract.Test(t, func(t *testing.T) (sender, receiver transport.Transport) {
+	memory.CheckContract(t, func(t *testing.T) (sender, receiver transport.Transport) {
 		a, b := start(t, options(1)), start(t, options(2))
 		acquaint(t, a, b)
 		return a, b

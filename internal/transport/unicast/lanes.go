@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paxos/internal/sys/system"
-	"paxos/internal/transport/udp"
+	"paxos/internal/transport/multicast"
 )
 
 // Linux keeps datagrams for a host that does not answer ARP for seconds, and counts them against the
@@ -32,7 +32,7 @@ const (
 )
 
 // senderTo returns the sender for datagrams to a host. The caller holds sending.
-func (t *Transport) senderTo(to *net.UDPAddr) *udp.Sender {
+func (t *Transport) senderTo(to *net.UDPAddr) *multicast.Sender {
 	if t.lanes == nil {
 		return &t.sender
 	}
@@ -60,14 +60,14 @@ func (t *Transport) flush(now time.Time) {
 	case t.lanes != nil && now.After(t.lanesUntil):
 		t.closeLanes()
 	case t.lanes == nil && t.sender.Full && system.Linux:
-		t.lanes, t.lanesUntil = make(map[netip.Addr]*udp.Sender), now.Add(lanesFor)
+		t.lanes, t.lanesUntil = make(map[netip.Addr]*multicast.Sender), now.Add(lanesFor)
 	}
 	t.sender.Full = false
 }
 
 // openLane opens a socket that only sends. It has the address of the main socket,
 // because peers, NATs and firewalls know this process by that address.
-func (t *Transport) openLane(host netip.Addr) (*udp.Sender, error) {
+func (t *Transport) openLane(host netip.Addr) (*multicast.Sender, error) {
 	main, err := t.udp.SyscallConn()
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (t *Transport) openLane(host netip.Addr) (*udp.Sender, error) {
 	}
 	socket := conn.(*net.UDPConn)
 	grow(t.sendBuffer, socket.SetWriteBuffer)
-	return &udp.Sender{Conn: ipv4.NewPacketConn(socket), Counters: &t.counters, NoWait: true}, nil
+	return &multicast.Sender{Conn: ipv4.NewPacketConn(socket), Counters: &t.counters, NoWait: true}, nil
 }
 
 // reuseAddress sets SO_REUSEADDR to 0 or 1.

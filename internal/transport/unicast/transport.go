@@ -17,7 +17,6 @@ import (
 
 	"paxos/internal/transport"
 	"paxos/internal/transport/multicast"
-	"paxos/internal/transport/udp"
 	"paxos/protocol"
 )
 
@@ -45,8 +44,8 @@ type Transport struct {
 	sending    sync.Mutex // guards the next five fields
 	routes     *routes
 	to         []*net.UDPAddr
-	sender     udp.Sender
-	lanes      map[netip.Addr]*udp.Sender // by host; nil: not in use. A lane is nil if it could not be opened
+	sender     multicast.Sender
+	lanes      map[netip.Addr]*multicast.Sender // by host; nil: not in use. A lane is nil if it could not be opened
 	lanesUntil time.Time
 
 	receiving sync.Mutex // guards the fields used by receive.go
@@ -77,7 +76,7 @@ func Open(o Options) (*Transport, error) {
 		return nil, err
 	}
 	t.conn = ipv4.NewPacketConn(t.udp)
-	t.sender = udp.Sender{Conn: t.conn, Counters: &t.counters}
+	t.sender = multicast.Sender{Conn: t.conn, Counters: &t.counters}
 	if err := t.setBuffers(o); err != nil {
 		return nil, errors.Join(err, t.Close())
 	}

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/local/ports"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/transport"
-	"paxos/internal/transport/contract"
+	"paxos/internal/transport/memory"
 	"paxos/protocol"
 )
 
@@ -23,7 +23,7 @@ const patience = 3 * time.Minute
 // cluster returns addresses on this host for a proposer and two acceptors.
 func cluster(t *testing.T) [protocol.Groups][]netip.AddrPort {
 	t.Helper()
-	chosen, err := ports.Choose(3, func(port int) (io.Closer, error) {
+	chosen, err := process.ChoosePorts(3, func(port int) (io.Closer, error) {
 		return net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
 	})
 	must(t, err)
@@ -136,7 +136,7 @@ func TestARefusedDatagramIsCountedAndTheRestIsSent(t *testing.T) {
 }
 
 func TestWhatEndsReceive(t *testing.T) {
-	contract.Test(t, func(t *testing.T) (sender, receiver transport.Transport) {
+	memory.CheckContract(t, func(t *testing.T) (sender, receiver transport.Transport) {
 		peers := cluster(t)
 		return open(t, peers, protocol.RoleProposer, 1), open(t, peers, protocol.RoleAcceptor, 1)
 	})

@@ -1,4 +1,4 @@
-// How much fits into a request, and how long it may take. The rules are those of the Go package internal/base/uplink.
+// How much fits into a request, and how long it may take. The rules are those of internal/base/rtt/uplink.go.
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

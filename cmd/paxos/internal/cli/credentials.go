@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/sys/httpx/bearer"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/input"
 )
 
@@ -28,7 +28,7 @@ func ReadTokens(flag, path string) (string, error) {
 		switch line = strings.TrimSpace(line); {
 		case strings.HasPrefix(line, "#") && len(tokens) > 1: // a token that is commented out would admit clients
 			return "", fmt.Errorf("%s %s, line %d: a token file cannot have comments; delete the line", flag, path, i+1)
-		case !bearer.Valid(line):
+		case !httpx.ValidToken(line):
 			return "", fmt.Errorf("%s %s, line %d: %s", flag, path, i+1, want)
 		}
 	}

@@ -14,4 +14,11 @@
 //   - numbers.go: how all flags read numbers;
 //   - entries.go: how list and export read a list that is trimmed;
 //   - limits.go, max_value.go, metrics.go, scrub.go: flags that several commands have.
+//
+// exporter.go implements the listener behind --metrics: /metrics for
+// Prometheus, /healthz and, if enabled, Go's profiles at /debug/pprof.
+//
+// [ListenForMetrics] binds the address before the process does anything else, so that a port conflict
+// is reported immediately. [Exporter.Serve] starts to answer requests, and [Exporter.Close]
+// stops. Connections, the time and size of a request, and the time of a response are limited.
 package cli

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"paxos/cmd/paxos/internal/exporter"
 	"paxos/internal/node"
 	"paxos/internal/node/metrics"
 )
@@ -40,7 +39,7 @@ func (m *Monitoring) Resolve(cmd *cobra.Command) (err error) {
 	case text == "":
 		return nil
 	}
-	if m.Address, err = exporter.ParseAddress(text); err != nil {
+	if m.Address, err = parseMetricsAddress(text); err != nil {
 		return fmt.Errorf("--metrics (%s): %w", EnvMetrics, err)
 	}
 	if m.Pprof {
@@ -51,11 +50,11 @@ func (m *Monitoring) Resolve(cmd *cobra.Command) (err error) {
 
 // Listen opens the address. Without one it returns nil, which is a
 // valid Exporter that does nothing.
-func (m Monitoring) Listen() (*exporter.Exporter, error) {
+func (m Monitoring) Listen() (*Exporter, error) {
 	if m.Address == "" {
 		return nil, nil
 	}
-	e, err := exporter.Listen(m.Address)
+	e, err := ListenForMetrics(m.Address)
 	if err != nil {
 		return nil, Fail(NetworkExitCode(err), fmt.Errorf("--metrics (%s): %w", EnvMetrics, err))
 	}
@@ -63,13 +62,13 @@ func (m Monitoring) Listen() (*exporter.Exporter, error) {
 }
 
 // Serve serves the metrics of the process that gets the returned probe. It returns nil if e is nil.
-func (m Monitoring) Serve(e *exporter.Exporter, log hclog.Logger) *node.Probe {
+func (m Monitoring) Serve(e *Exporter, log hclog.Logger) *node.Probe {
 	if e == nil {
 		return nil
 	}
 	probe := new(node.Probe)
 	source := metrics.Source(probe.Figures)
-	e.Serve(exporter.Options{
+	e.Serve(ExporterOptions{
 		Page: metrics.Page(metrics.NewRegistry(source, m.version)), Health: source.Health,
 		Profiles: m.Pprof, Log: log,
 	})

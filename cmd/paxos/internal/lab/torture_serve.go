@@ -13,7 +13,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/torture/report"
-	"paxos/internal/sys/httpx/browser"
+	"paxos/internal/sys/httpx"
 )
 
 func newTortureServeCommand() *cobra.Command {
@@ -58,7 +58,7 @@ func serveRuns(cmd *cobra.Command, dir, address string) error {
 // from pages of other sites. address is that of the listener, as the user has named it.
 func serveUntil(ctx context.Context, l net.Listener, address string, handler http.Handler) error {
 	s := &http.Server{
-		Handler:           browser.NewGuard(func() []string { return []string{address} }).Handler(handler),
+		Handler:           httpx.NewBrowserGuard(func() []string { return []string{address} }).Handler(handler),
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       30 * time.Second,
 		WriteTimeout:      5 * time.Minute, // histories are large

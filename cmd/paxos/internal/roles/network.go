@@ -9,15 +9,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/sys/exposure"
+	"paxos/internal/sys/platform"
 	"paxos/internal/transport"
 	"paxos/internal/transport/multicast"
 	"paxos/internal/transport/sealed"
 	"paxos/internal/transport/unicast"
 )
 
-func (s settings) protection() exposure.Protection {
-	return exposure.Protection{Secret: s.secret != nil, Insecure: s.flags.insecure}
+func (s settings) protection() platform.Protection {
+	return platform.Protection{Secret: s.secret != nil, Insecure: s.flags.insecure}
 }
 
 // confine keeps a process without a key on loopback. It returns an error if the settings name another place.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/sys/exposure"
+	"paxos/internal/sys/platform"
 	"paxos/internal/transport"
 	"paxos/internal/transport/memory"
 	"paxos/protocol"
@@ -63,7 +63,7 @@ func TestOnlyAKeyOrInsecureLeadsBeyondLoopback(t *testing.T) {
 	}, func(t *testing.T, beyond setting) {
 		each(t, "keyless with", keyless, func(t *testing.T, s setting) {
 			_, err := beyond.with(s).resolve(t)
-			if f, is := errors.AsType[*cli.Failure](err); !is || f.Code != cli.ExitUsage || !errors.Is(err, exposure.ErrExposed) {
+			if f, is := errors.AsType[*cli.Failure](err); !is || f.Code != cli.ExitUsage || !errors.Is(err, platform.ErrExposed) {
 				t.Fatalf("got %v, want a refusal", err)
 			}
 			for _, wayOut := range []string{"paxos keygen", "--key-file", "--insecure", "stay on this host"} {

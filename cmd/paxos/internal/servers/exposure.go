@@ -6,13 +6,13 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/exposure"
+	"paxos/internal/sys/platform"
 )
 
 // checkExposure returns an error if other hosts could reach the server of one of these lines, and it has no secret.
 // A certificate does not count, because clients need none.
 func (s security) checkExposure(lines config.Servers, listen string) error {
-	p := exposure.Protection{Secret: s.hasToken(), Insecure: s.insecure}
+	p := platform.Protection{Secret: s.hasToken(), Insecure: s.insecure}
 	for _, line := range lines {
 		address := bindAddress(line, listen)
 		err := p.CheckBind(address, func(address string) (net.Listener, error) { return net.Listen("tcp", address) })

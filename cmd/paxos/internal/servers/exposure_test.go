@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/sys/exposure"
+	"paxos/internal/sys/platform"
 )
 
 func TestAServerBeyondLoopbackNeedsAToken(t *testing.T) {
@@ -41,7 +41,7 @@ func TestAServerBeyondLoopbackNeedsAToken(t *testing.T) {
 		cmd.ResetFlags()
 		f.register(cmd)
 		ok(t, cmd.ParseFlags(strings.Fields("--cluster servers "+c.flags)))
-		if _, err := f.resolve(cmd); errors.Is(err, exposure.ErrExposed) != c.refused || !c.refused && err != nil {
+		if _, err := f.resolve(cmd); errors.Is(err, platform.ErrExposed) != c.refused || !c.refused && err != nil {
 			t.Errorf("%s with %q: %v", c.lines, c.flags, err)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/server"
-	"paxos/internal/sys/exposure"
 	"paxos/internal/sys/input"
+	"paxos/internal/sys/platform"
 )
 
 // securityFlags protect a list server. start-servers passes them on.
@@ -136,7 +136,7 @@ func readKeyPair(cert, key string) (pair tls.Certificate, err error) {
 
 // warn logs which protection is missing. On loopback, only one that --insecure has turned off matters.
 func (s security) warn(log hclog.Logger, address net.Addr) {
-	exposed := exposure.Protection{}.CheckListener(address) != nil
+	exposed := platform.Protection{}.CheckListener(address) != nil
 	for _, w := range []struct {
 		open bool
 		text string

@@ -15,11 +15,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/cmd/paxos/internal/exporter"
 	"paxos/engine"
 	"paxos/internal/server"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/httpx/connections"
+	"paxos/internal/sys/httpx"
 )
 
 // defaultReserve is how many bytes of the disk are kept free unless --reserve is given, but at
@@ -163,9 +162,9 @@ type listServer struct {
 	self     config.Server // its own address
 	joinAt   string        // the peer through which --init-all joins; "": it does not
 	listener net.Listener
-	first    net.Listener       // the first listener, whose address the engine needs also while a rebuild has none
-	early    *earlyRequests     // nil with --node
-	metrics  *exporter.Exporter // nil without --metrics
+	first    net.Listener   // the first listener, whose address the engine needs also while a rebuild has none
+	early    *earlyRequests // nil with --node
+	metrics  *cli.Exporter  // nil without --metrics
 	log      hclog.Logger
 }
 
@@ -278,7 +277,7 @@ func (s *listServer) namedLine() (config.Server, error) {
 // find listens on the server's address. Without --node, it first detects the server's line.
 func (s *listServer) find(ctx context.Context) (err error) {
 	if s.flags.node == "" {
-		d, err := cli.RetryUntilUp(ctx, s.log, newDiscovery(s.servers, s.flags.listen, s.security, s.log).begin)
+		d, err := cli.RetryUntilUp(ctx, s.log, newLineFinder(s.servers, s.flags.listen, s.security, s.log).begin)
 		if err != nil {
 			return err // stopped while it waited for an address
 		}
@@ -313,8 +312,8 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 		<-e.Done()
 		cancel() // requests must not wait for a stopped engine
 	}()
-	if wanted := s.flags.security.maxConnections; connections.Within(wanted) < wanted {
-		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", connections.Within(wanted), "wanted", wanted)
+	if wanted := s.flags.security.maxConnections; httpx.LimitWithin(wanted) < wanted {
+		s.log.Warn("open file limit allows fewer client connections than --max-connections", "allowed", httpx.LimitWithin(wanted), "wanted", wanted)
 	}
 	var served server.Engine = certifiedList{e.List(), s.live}
 	if s.flags.wrapEngine != nil {
@@ -328,11 +327,11 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 		Limits: server.Limits{Connections: s.flags.security.maxConnections, ValueBytes: int(s.flags.maxValue), Drain: s.flags.drain},
 	})
 	s.live.protect(front)
-	s.metrics.Serve(exporter.Options{
+	s.metrics.Serve(cli.ExporterOptions{
 		Page: front.MetricsPage(), Health: front.Healthy, Profiles: s.flags.monitoring.Pprof, Log: s.log,
 	})
 	s.early.passTo(front.Handler())
-	err := front.Serve(ctx, s.live.listener(connections.Graceful{Listener: s.listener}))
+	err := front.Serve(ctx, s.live.listener(httpx.Graceful{Listener: s.listener}))
 	return errors.Join(e.Stop(), err)
 }
 

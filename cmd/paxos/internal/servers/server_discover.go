@@ -16,7 +16,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/cmd/paxos/internal/runs"
+	"paxos/cmd/paxos/internal/roles"
 	"paxos/internal/base/ctxtime"
 	"paxos/internal/server"
 	"paxos/internal/sys/config"
@@ -45,10 +45,10 @@ func bindAddress(s config.Server, listen string) string {
 	return ":" + strconv.Itoa(int(s.Port))
 }
 
-// discovery determines which line of the cluster file this process is. It listens on the
+// lineFinder determines which line of the cluster file this process is. It listens on the
 // addresses of all lines, serves a random id there, and requests the id of each line. The line
 // that returns this process's id is its own.
-type discovery struct {
+type lineFinder struct {
 	servers  config.Servers
 	listen   string // the only address to listen on; empty: those of the lines
 	security security
@@ -62,8 +62,8 @@ type discovery struct {
 	serving sync.WaitGroup
 }
 
-func newDiscovery(servers config.Servers, listen string, s security, log hclog.Logger) *discovery {
-	d := &discovery{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
+func newLineFinder(servers config.Servers, listen string, s security, log hclog.Logger) *lineFinder {
+	d := &lineFinder{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
 	d.early = &earlyRequests{refuse: server.Starting(d.id), started: make(chan struct{})}
 	d.http = &http.Server{Handler: d.early, ReadHeaderTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
 	d.http.ErrorLog = logger.ForHTTP(log)
@@ -72,7 +72,7 @@ func newDiscovery(servers config.Servers, listen string, s security, log hclog.L
 }
 
 // begin starts to listen. It returns an error if this host has none of the addresses yet.
-func (d *discovery) begin() (*discovery, error) {
+func (d *lineFinder) begin() (*lineFinder, error) {
 	if busy := d.listenAll(); len(d.open) > 0 || len(busy) > 0 {
 		return d, nil
 	}
@@ -80,7 +80,7 @@ func (d *discovery) begin() (*discovery, error) {
 }
 
 // run returns this server's line and the listener on its address.
-func (d *discovery) run(ctx context.Context) (self config.Server, l *net.TCPListener, err error) {
+func (d *lineFinder) run(ctx context.Context) (self config.Server, l *net.TCPListener, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, fmt.Errorf("no match within %s", discoverTimeout))
 	defer cancel()
 	var reasons []error
@@ -99,7 +99,7 @@ func (d *discovery) run(ctx context.Context) (self config.Server, l *net.TCPList
 
 // listenAll listens on the addresses that are not open yet. One that is in use may become free,
 // because other servers may be in discovery, too.
-func (d *discovery) listenAll() (errs []error) {
+func (d *lineFinder) listenAll() (errs []error) {
 	for _, s := range d.servers {
 		address := bindAddress(s, d.listen)
 		if d.open[address] != nil {
@@ -120,7 +120,7 @@ func (d *discovery) listenAll() (errs []error) {
 }
 
 // queryAll requests the id of every line, and returns the first line that has ours.
-func (d *discovery) queryAll(ctx context.Context) (self config.Server, reasons []error) {
+func (d *lineFinder) queryAll(ctx context.Context) (self config.Server, reasons []error) {
 	reasons = make([]error, len(d.servers))
 	var asked sync.WaitGroup
 	for i, s := range d.servers {
@@ -136,7 +136,7 @@ func (d *discovery) queryAll(ctx context.Context) (self config.Server, reasons [
 }
 
 // queryOne returns nil if the server of a line has our id.
-func (d *discovery) queryOne(ctx context.Context, s config.Server) error {
+func (d *lineFinder) queryOne(ctx context.Context, s config.Server) error {
 	scheme := "http://"
 	if d.security.tls != nil {
 		scheme = "https://"
@@ -154,7 +154,7 @@ func (d *discovery) queryOne(ctx context.Context, s config.Server) error {
 }
 
 // closeExcept stops accepting connections, and closes all listeners except the one at address.
-func (d *discovery) closeExcept(address string) (kept *net.TCPListener) {
+func (d *lineFinder) closeExcept(address string) (kept *net.TCPListener) {
 	for _, l := range d.open {
 		_ = unclosableListener{l}.Close()
 	}
@@ -196,7 +196,7 @@ func (s *listServer) listen() (net.Listener, error) {
 	l, err := platform.Of(s.flags.dataDir).Listen(listen)
 	if err != nil {
 		hint := "check whether another process listens there"
-		if user := runs.ListenerUser(listen); user != "" && errors.Is(err, syscall.EADDRINUSE) {
+		if user := roles.ListenerUser(listen); user != "" && errors.Is(err, syscall.EADDRINUSE) {
 			hint = fmt.Sprintf("a process of user %s listens there; stop it, or use other ports", user)
 		}
 		if strings.Contains(err.Error(), "assign requested address") {

@@ -14,11 +14,9 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
-	members "paxos/internal/peers/discovery"
+	"paxos/internal/discovery"
 	"paxos/internal/sys/config"
-	"paxos/internal/sys/httpx/bearer"
-	"paxos/internal/sys/httpx/connections"
-	"paxos/internal/sys/httpx/response"
+	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
 	"paxos/internal/sys/terminal"
@@ -40,7 +38,7 @@ func (s *listServer) awaitFounding(ctx context.Context) error {
 				storage.ErrNotFormatted, o.Dir, own, o.Self, terminal.ShellWords(own))
 		}
 	}
-	founder, err := members.NewFounder(members.Options{
+	founder, err := discovery.NewFounder(discovery.Options{
 		Dir: o.Dir, Self: o.Self, Peers: o.Peers, Cluster: o.Cluster, Log: s.log, Dial: s.dialPeer, Tokens: s.live.peerTokens,
 	}, s.servers)
 	if founder == nil {
@@ -78,30 +76,30 @@ func storeAt(ctx context.Context, parent, address string) string {
 func (s *listServer) dialPeer(ctx context.Context, address string) (net.Conn, error) {
 	conn, err := platform.Of(s.flags.dataDir).Dial(ctx, s.self.Address(), address)
 	if config := s.live.now.Load().peers; err == nil && config != nil {
-		return connections.Encrypt(ctx, conn, address, config)
+		return httpx.Encrypt(ctx, conn, address, config)
 	}
 	return conn, err
 }
 
 // waitingHandler answers the peers, and sends clients elsewhere.
-func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
+func (s *listServer) waitingHandler(founder *discovery.Founder) http.HandlerFunc {
 	var refusals logger.Limiter
 	return func(w http.ResponseWriter, r *http.Request) {
 		security := s.live.now.Load()
-		isPeer := security.tls == nil || connections.VerifyPeer(r.TLS, security.tls) == nil
+		isPeer := security.tls == nil || httpx.VerifyPeer(r.TLS, security.tls) == nil
 		_, accepted := security.peerTokens()
 		reason := founder.Waits()
-		switch err := bearer.CheckPeer(r, accepted); {
-		case err != nil && r.URL.Path == members.Path:
+		switch err := httpx.CheckPeer(r, accepted); {
+		case err != nil && r.URL.Path == discovery.Path:
 			refusals.Warn(s.log, "refused a connection to the peers' path", "remote", r.RemoteAddr, "reason", err)
-			bearer.RefusePeer(w, err)
+			httpx.RefusePeer(w, err)
 		case isPeer && founder.Answer(w, r):
 		case r.URL.Path == "/healthz" && reason != "": // a restart would not help
 			_, _ = io.WriteString(w, "ok\n")
 		case reason == "" || security.token != "": // the reason names the peers
-			response.Refuse(w, http.StatusServiceUnavailable, "unavailable", "this server has no store yet; see its log")
+			httpx.Refuse(w, http.StatusServiceUnavailable, "unavailable", "this server has no store yet; see its log")
 		default:
-			response.Refuse(w, http.StatusServiceUnavailable, "unavailable", "this server has no store yet: "+reason)
+			httpx.Refuse(w, http.StatusServiceUnavailable, "unavailable", "this server has no store yet: "+reason)
 		}
 	}
 }
@@ -109,11 +107,11 @@ func (s *listServer) waitingHandler(founder *members.Founder) http.HandlerFunc {
 // serveMeanwhile serves on the server's listener until stop is called, which leaves the listener open.
 func (s *listServer) serveMeanwhile(handler http.Handler) (stop func()) {
 	server := &http.Server{
-		Handler: handler, ReadTimeout: members.ListenerTimeout, WriteTimeout: members.ListenerTimeout, MaxHeaderBytes: waitingHeaderBytes,
+		Handler: handler, ReadTimeout: discovery.ListenerTimeout, WriteTimeout: discovery.ListenerTimeout, MaxHeaderBytes: waitingHeaderBytes,
 		ErrorLog: logger.ForHTTP(s.log),
 	}
 	server.SetKeepAlivesEnabled(false) // so its connections end by themselves
-	limit := connections.New(connections.Within(waitingConnections), time.Second)
+	limit := httpx.NewLimit(httpx.LimitWithin(waitingConnections), time.Second)
 	limit.Apply(server)
 	lent := unclosableListener{s.listener.(timedListener)}
 	listener := limit.Listener(s.live.listener(lent))

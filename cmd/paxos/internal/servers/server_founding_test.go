@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/discovery"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
-	members "paxos/internal/peers/discovery"
 	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/storage"
@@ -282,7 +282,7 @@ func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 		listed, err := config.LoadServers(pods[0].file, config.DefaultPort)
 		ok(t, err)
 		refuse := func(context.Context, string) (net.Conn, error) { return nil, errors.New("secret") }
-		founder, err := members.NewFounder(members.Options{Dir: pods[0].dir, Self: pods[0].address, Dial: refuse}, listed)
+		founder, err := discovery.NewFounder(discovery.Options{Dir: pods[0].dir, Self: pods[0].address, Dial: refuse}, listed)
 		ok(t, err)
 		briefly, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/base/progress"
+	"paxos/internal/base/stats"
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/internal/sys/terminal"
@@ -68,7 +68,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 			fmt.Fprintf(&warnings, "Server %s: %s.\n", s.ID, cmp.Or(s.Status.Problem, cli.ProblemText(c)))
 		}
 		if c := s.Status.CatchUp; c != nil {
-			report := progress.Report{Percent: c.Percent, Left: time.Duration(c.LeftMillis) * time.Millisecond}
+			report := stats.Progress{Percent: c.Percent, Left: time.Duration(c.LeftMillis) * time.Millisecond}
 			fmt.Fprintf(&warnings, "Server %s is catching up: %s.\n", s.ID, report)
 		}
 		if problem := s.Status.Integrity.Problem; problem != "" {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"paxos/internal/core/health"
-	"paxos/internal/peers/reach"
+	"paxos/internal/discovery"
 	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -120,13 +120,13 @@ func (v *ClusterView) follows(id, leader protocol.NodeID) bool {
 func (v *ClusterView) noMajority() string { return v.silence().NoMajority() }
 
 // silence returns the voters that the first answering server lists, else the servers of the file.
-func (v *ClusterView) silence() *reach.Voters {
-	var voters reach.Voters
+func (v *ClusterView) silence() *discovery.Voters {
+	var voters discovery.Voters
 	for _, s := range v.Servers {
 		voters.Add(s.ID, s.Address, !s.silent)
 	}
 	if i := slices.IndexFunc(v.Servers, func(s ServerView) bool { return s.Status != nil }); i >= 0 {
-		voters = reach.Voters{}
+		voters = discovery.Voters{}
 		for _, m := range v.Servers[i].Status.Members {
 			if m.Voter {
 				silent := slices.ContainsFunc(v.Servers, func(s ServerView) bool { return s.silent && s.ID == m.ID })

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 )
 
 // shards keep callers that end at the same time from waiting for each other's lock.
@@ -19,12 +19,12 @@ type Meter struct {
 
 	interval    time.Duration
 	intervalsMu sync.Mutex
-	intervals   []histogram.Histogram // latencies, by the interval in which an operation ended
+	intervals   []stats.Histogram // latencies, by the interval in which an operation ended
 }
 
 type shard struct {
 	mu    sync.Mutex
-	h     histogram.Histogram
+	h     stats.Histogram
 	all   uint64
 	ended uint64 // within the measured time
 }
@@ -34,7 +34,7 @@ func NewMeter(p Phase) *Meter {
 	begin := time.Now().Add(p.Warmup)
 	m := &Meter{begin: begin, end: begin.Add(p.length()), timed: p.timed(), open: p.Rate > 0, interval: p.Interval}
 	if p.Interval > 0 {
-		m.intervals = make([]histogram.Histogram, p.Duration/p.Interval)
+		m.intervals = make([]stats.Histogram, p.Duration/p.Interval)
 	}
 	return m
 }
@@ -85,7 +85,7 @@ func (m *Meter) abandon(due, now time.Time) {
 
 // Result returns the measurements. All operations must have ended.
 func (m *Meter) Result() Result {
-	h := new(histogram.Histogram)
+	h := new(stats.Histogram)
 	var all, ended uint64
 	for i := range m.shard {
 		h.Merge(&m.shard[i].h)

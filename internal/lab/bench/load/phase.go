@@ -3,7 +3,7 @@ package load
 import (
 	"time"
 
-	"paxos/internal/base/histogram"
+	"paxos/internal/base/stats"
 )
 
 // Phase describes a section of load. Its JSON form is that of `paxos proposer --load`.
@@ -97,7 +97,7 @@ type Interval struct {
 func (r Result) KeptUp() bool { return 5*r.Operations >= 4*r.Offered && r.Undelivered == 0 }
 
 // NewResult returns the result of a phase with the given latencies.
-func NewResult(elapsed time.Duration, h *histogram.Histogram, all uint64) Result {
+func NewResult(elapsed time.Duration, h *stats.Histogram, all uint64) Result {
 	return Result{
 		Operations: h.Count(), Elapsed: elapsed, All: all,
 		P50: h.Quantile(0.5), P90: h.Quantile(0.9), P99: h.Quantile(0.99), P999: h.Quantile(0.999), Max: h.Max(),

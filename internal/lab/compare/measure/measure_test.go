@@ -128,7 +128,7 @@ func TestAWaitThatRunsOutIsNotRest(t *testing.T) {
 	if idle, err := never.await(t.Context(), nil, 5*time.Millisecond); idle || err != nil {
 		t.Errorf("idle is %t, error %v", idle, err)
 	}
-	if rests, err := AwaitRest(t.Context(), nil, time.Millisecond, time.Minute); !rests || err != nil {
+	if rests, err := awaitRest(t.Context(), nil, time.Millisecond, time.Minute); !rests || err != nil {
 		t.Errorf("without processes: at rest is %t, error %v", rests, err)
 	}
 }

@@ -61,9 +61,9 @@ func Settle(all []*process.Process, most time.Duration) error {
 	return err
 }
 
-// AwaitRest waits until processes have had no background work for a whole window, and reports whether that
+// awaitRest waits until processes have had no background work for a whole window, and reports whether that
 // happened within most. Unlike Settle, it does not take a pause of that work for its end, if the window is longer.
-func AwaitRest(ctx context.Context, all []*process.Process, window, most time.Duration) (bool, error) {
+func awaitRest(ctx context.Context, all []*process.Process, window, most time.Duration) (bool, error) {
 	return atRest(len(all), window).await(ctx, all, most)
 }
 

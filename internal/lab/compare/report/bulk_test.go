@@ -6,32 +6,32 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 func bulkExample() Report {
 	r := Report{
-		Systems:    []compare.SystemInfo{{Name: "ours", Ours: true}, {Name: "peer"}},
-		Conditions: []compare.ConditionInfo{{Condition: condition.Host, List: compare.List{Entries: 60_000, Bytes: 1000, Values: "text"}}},
+		Systems:    []measure.SystemInfo{{Name: "ours", Ours: true}, {Name: "peer"}},
+		Conditions: []measure.ConditionInfo{{Condition: system.OneHost, List: measure.List{Entries: 60_000, Bytes: 1000, Values: "text"}}},
 	}
-	add := func(system string, task compare.Task, elapsed, p99 time.Duration) {
+	add := func(system string, task measure.Task, elapsed, p99 time.Duration) {
 		for _, factor := range []time.Duration{30, 10, 1} {
-			r.Timings = append(r.Timings, compare.Timing{System: system, Task: task, Elapsed: elapsed * factor / 10, P99: p99 * factor / 10})
+			r.Timings = append(r.Timings, measure.Timing{System: system, Task: task, Elapsed: elapsed * factor / 10, P99: p99 * factor / 10})
 		}
 	}
-	add("ours", compare.Fill, 8*time.Second, 0)
-	add("ours", compare.AfterFill, time.Second, 16*time.Millisecond)
-	add("ours", compare.AwaitRest, 40*time.Second, 0)
-	add("ours", compare.AtRest, time.Second, 4*time.Millisecond)
-	add("ours", compare.Backup, 5*time.Second, 6*time.Millisecond)
-	add("ours", compare.Copy, 2*time.Second, 0)
-	add("ours", compare.Restore, 3*time.Second, 0)
-	add("ours", compare.CatchUp, 6*time.Second, 8*time.Millisecond)
-	add("ours", compare.Import, 10*time.Second, 0)
-	add("peer", compare.AfterFill, time.Second, 7*time.Millisecond)
-	add("peer", compare.AwaitRest, 300*time.Second, 0) // it never came to rest
-	add("peer", compare.CatchUp, 30*time.Second, 9*time.Millisecond)
+	add("ours", measure.Fill, 8*time.Second, 0)
+	add("ours", measure.AfterFill, time.Second, 16*time.Millisecond)
+	add("ours", measure.AwaitRest, 40*time.Second, 0)
+	add("ours", measure.AtRest, time.Second, 4*time.Millisecond)
+	add("ours", measure.Backup, 5*time.Second, 6*time.Millisecond)
+	add("ours", measure.Copy, 2*time.Second, 0)
+	add("ours", measure.Restore, 3*time.Second, 0)
+	add("ours", measure.CatchUp, 6*time.Second, 8*time.Millisecond)
+	add("ours", measure.Import, 10*time.Second, 0)
+	add("peer", measure.AfterFill, time.Second, 7*time.Millisecond)
+	add("peer", measure.AwaitRest, 300*time.Second, 0) // it never came to rest
+	add("peer", measure.CatchUp, 30*time.Second, 9*time.Millisecond)
 	return r
 }
 
@@ -55,7 +55,7 @@ func TestBulkWorkShowsMediansAndTheirRatios(t *testing.T) {
 
 func TestAP99HasNoRatioWithoutTheP99AtRest(t *testing.T) {
 	r := bulkExample()
-	r.Timings = slices.DeleteFunc(r.Timings, func(t compare.Timing) bool { return t.Task == compare.AtRest })
+	r.Timings = slices.DeleteFunc(r.Timings, func(t measure.Timing) bool { return t.Task == measure.AtRest })
 	for _, row := range rows(r.bulkTasks()) {
 		if !strings.HasSuffix(row, "| - |") {
 			t.Error(row)

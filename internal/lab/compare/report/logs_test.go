@@ -6,21 +6,21 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 func TestLogsShowMediansRatiosAndLosses(t *testing.T) {
-	raw := compare.Raw{
-		Systems:    []compare.SystemInfo{{Name: "ours", Ours: true}, {Name: "slow"}, {Name: "fast"}},
-		Conditions: []compare.ConditionInfo{{Condition: condition.Host}},
+	raw := measure.Raw{
+		Systems:    []measure.SystemInfo{{Name: "ours", Ours: true}, {Name: "slow"}, {Name: "fast"}},
+		Conditions: []measure.ConditionInfo{{Condition: system.OneHost}},
 	}
-	for system, rates := range map[string][]uint64{"ours": {900, 100, 200}, "slow": {100}, "fast": {400}} {
+	for name, rates := range map[string][]uint64{"ours": {900, 100, 200}, "slow": {100}, "fast": {400}} {
 		for _, rate := range rates {
-			raw.Samples = append(raw.Samples, compare.Sample{
-				Condition: condition.Host.Name,
-				System:    system,
-				Load:      compare.Load{LogStep: "commit", PerSync: 1, Payload: 64},
+			raw.Samples = append(raw.Samples, measure.Sample{
+				Condition: system.OneHost.Name,
+				System:    name,
+				Load:      measure.Load{LogStep: "commit", PerSync: 1, Payload: 64},
 				Result:    load.Result{Operations: rate, Elapsed: time.Second},
 			})
 		}

@@ -8,7 +8,6 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/chart"
-	"paxos/internal/lab/compare/compare"
 	"paxos/internal/lab/compare/measure"
 	"paxos/internal/sys/newfile"
 )
@@ -53,11 +52,11 @@ func (r Report) stalls() string {
 }
 
 // delaysDuring returns the delays of the intervals that the longest write of the point last can have spanned.
-func delaysDuring(run compare.Timeline, last int) (d measure.Delays) {
+func delaysDuring(run measure.Timeline, last int) (d measure.Delays) {
 	// A busy hypervisor withholds time in every second. Only the excess can explain why one write stands out.
-	usual := stats.Median(pointFigures(run, func(p compare.Point) time.Duration { return p.Withheld }))
+	usual := stats.Median(pointFigures(run, func(p measure.Point) time.Duration { return p.Withheld }))
 	// The write may have ended at the very start of its interval, so its length is rounded up.
-	earlier := int((run.Points[last].Max + compare.Interval - 1) / compare.Interval)
+	earlier := int((run.Points[last].Max + measure.Interval - 1) / measure.Interval)
 	for _, p := range run.Points[max(last-earlier, 0) : last+1] {
 		d.Withheld += max(p.Withheld-usual, 0)
 		d.Late = max(d.Late, p.Late)
@@ -80,15 +79,15 @@ func cause(write time.Duration, d measure.Delays, cpus int) string {
 	return "the servers"
 }
 
-func perSecond(p compare.Point) float64       { return p.PerSecond }
-func p99Milliseconds(p compare.Point) float64 { return p.P99.Seconds() * 1000 }
-func longestWrite(p compare.Point) float64    { return inMilliseconds(p.Max) }
-func slowestSync(p compare.Point) float64     { return inMilliseconds(p.Sync) }
-func withheld(p compare.Point) float64        { return inMilliseconds(p.Withheld) }
-func anonymousMiB(p compare.Point) float64    { return float64(p.Anon) / (1 << 20) }
-func diskGB(p compare.Point) float64          { return float64(p.Disk) / 1e9 }
+func perSecond(p measure.Point) float64       { return p.PerSecond }
+func p99Milliseconds(p measure.Point) float64 { return p.P99.Seconds() * 1000 }
+func longestWrite(p measure.Point) float64    { return inMilliseconds(p.Max) }
+func slowestSync(p measure.Point) float64     { return inMilliseconds(p.Sync) }
+func withheld(p measure.Point) float64        { return inMilliseconds(p.Withheld) }
+func anonymousMiB(p measure.Point) float64    { return float64(p.Anon) / (1 << 20) }
+func diskGB(p measure.Point) float64          { return float64(p.Disk) / 1e9 }
 
-func pointFigures[T any](run compare.Timeline, figure func(compare.Point) T) (all []T) {
+func pointFigures[T any](run measure.Timeline, figure func(measure.Point) T) (all []T) {
 	for _, p := range run.Points {
 		all = append(all, figure(p))
 	}
@@ -106,7 +105,7 @@ func mean(all []float64) float64 {
 // curve is a line that a plot has for each run. suffix follows the run's name in the legend.
 type curve struct {
 	suffix string
-	figure func(compare.Point) float64
+	figure func(measure.Point) float64
 }
 
 // timelinePlots are the plots of the long runs.
@@ -139,7 +138,7 @@ func (r Report) writeTimelines(dir string) error {
 			for k, c := range plot.curves {
 				line := chart.Line{Name: run.String() + c.suffix, Colour: runColours[k][i%len(runColours[k])]}
 				for n, y := range pointFigures(run, c.figure) {
-					line.Points = append(line.Points, chart.Point{X: float64(n+1) * compare.Interval.Seconds(), Y: y})
+					line.Points = append(line.Points, chart.Point{X: float64(n+1) * measure.Interval.Seconds(), Y: y})
 				}
 				lines = append(lines, line)
 			}

@@ -9,16 +9,15 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/compare/compare"
 	"paxos/internal/lab/compare/measure"
 )
 
 func longExample() Report {
-	run := compare.Timeline{LongRun: compare.LongRun{MaxBytes: 1e9}, Max: time.Second}
+	run := measure.Timeline{LongRun: measure.LongRun{MaxBytes: 1e9}, Max: time.Second}
 	for i, rate := range []float64{900, 700, 10, 500, 300, 100} {
-		run.Points = append(run.Points, compare.Point{PerSecond: rate, P99: time.Duration(i) * time.Millisecond, Max: time.Second, Anon: int64(i) << 20, Disk: int64(rate) * 1e7})
+		run.Points = append(run.Points, measure.Point{PerSecond: rate, P99: time.Duration(i) * time.Millisecond, Max: time.Second, Anon: int64(i) << 20, Disk: int64(rate) * 1e7})
 	}
-	return Make(compare.Raw{Timelines: []compare.Timeline{run}})
+	return Make(measure.Raw{Timelines: []measure.Timeline{run}})
 }
 
 func TestALongRunComparesItsEndWithItsBeginning(t *testing.T) {
@@ -64,9 +63,9 @@ func TestTheCauseIsTheFirstDelayThatCoversHalfOfTheWrite(t *testing.T) {
 }
 
 func TestAStallIsComparedWithTheSecondsThatItSpannedAndWithTheUsualWithheldTime(t *testing.T) {
-	var run compare.Timeline
+	var run measure.Timeline
 	for range 9 {
-		run.Points = append(run.Points, compare.Point{Max: 50 * ms, Delays: measure.Delays{Withheld: 300 * ms, Late: ms, Sync: ms}})
+		run.Points = append(run.Points, measure.Point{Max: 50 * ms, Delays: measure.Delays{Withheld: 300 * ms, Late: ms, Sync: ms}})
 	}
 	// The write ends in second 5, so it cannot have overlapped seconds 2 and 6.
 	run.Points[4].Max = 1200 * ms
@@ -75,7 +74,7 @@ func TestAStallIsComparedWithTheSecondsThatItSpannedAndWithTheUsualWithheldTime(
 	run.Points[2].Sync = 700 * ms
 	run.Points[3].Withheld += 20 * ms
 	run.Points[4].Withheld += 10 * ms
-	got := rows(Report{CPUs: 2, Timelines: []compare.Timeline{run}}.stalls())
+	got := rows(Report{CPUs: 2, Timelines: []measure.Timeline{run}}.stalls())
 	if want := "| no policy | the disk | 1,200 | 5 | 30 | 1 | 700 |"; len(got) != 1 || got[0] != want {
 		t.Errorf("rows %q, want %q", got, want)
 	}
@@ -97,7 +96,7 @@ func TestAReportWithoutDelaysNamesNoCauseAndDoesNotPlotThem(t *testing.T) {
 
 func TestNoTwoLinesOfTheLongRunsShareAColour(t *testing.T) {
 	r := longExample()
-	r.Timelines = append(r.Timelines, compare.Timeline{Points: r.Timelines[0].Points})
+	r.Timelines = append(r.Timelines, measure.Timeline{Points: r.Timelines[0].Points})
 	dir := t.TempDir()
 	must(t, r.WritePlots(dir))
 	for _, plot := range timelinePlots {

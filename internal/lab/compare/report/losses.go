@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/stats"
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 )
 
 // margin is the factor below which a difference is within the noise of the measurement.
@@ -21,7 +21,7 @@ type ranking struct {
 
 // score is the figure of one system.
 type score struct {
-	system     compare.SystemInfo
+	system     measure.SystemInfo
 	value      float64 // 0: not measured
 	overloaded bool
 }
@@ -91,7 +91,7 @@ func (r Report) cellRankings() (all []ranking) {
 	return all
 }
 
-func (r Report) cellRanking(condition string, l compare.Load, q quantity) ranking {
+func (r Report) cellRanking(condition string, l measure.Load, q quantity) ranking {
 	k := ranking{condition: condition, load: l.String(), figure: q.name, moreIsGood: q.moreIsGood}
 	for _, s := range r.Systems {
 		if c, ok := r.Find(condition, s.Name, l); ok {
@@ -114,7 +114,7 @@ func (r Report) failOverRanking() ranking {
 
 // bulkRankings returns the rankings of the tasks that all systems have.
 func (r Report) bulkRankings() (all []ranking) {
-	add := func(task compare.Task, load, figure string, of func(taskResult) float64) {
+	add := func(task measure.Task, load, figure string, of func(taskResult) float64) {
 		k := ranking{condition: r.Conditions[0].Name, load: load, figure: figure}
 		for _, s := range r.Systems {
 			k.scores = append(k.scores, score{system: s, value: of(r.task(s.Name, task))})
@@ -123,11 +123,11 @@ func (r Report) bulkRankings() (all []ranking) {
 	}
 	seconds := func(t taskResult) float64 { return t.seconds }
 	latency := func(t taskResult) float64 { return inMilliseconds(t.p99) }
-	add(compare.Fill, "the fill", "time, s", seconds)
-	add(compare.AfterFill, "appends after the fill", p99.name, latency)
-	add(compare.AwaitRest, "wait for rest", "time, s", seconds)
-	add(compare.AtRest, "appends at rest", p99.name, latency)
-	add(compare.CatchUp, "an empty member catches up", "time, s", seconds)
-	add(compare.CatchUp, "appends while a member catches up", p99.name, latency)
+	add(measure.Fill, "the fill", "time, s", seconds)
+	add(measure.AfterFill, "appends after the fill", p99.name, latency)
+	add(measure.AwaitRest, "wait for rest", "time, s", seconds)
+	add(measure.AtRest, "appends at rest", p99.name, latency)
+	add(measure.CatchUp, "an empty member catches up", "time, s", seconds)
+	add(measure.CatchUp, "appends while a member catches up", p99.name, latency)
 	return all
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 )
 
 func wantLosses(t *testing.T, r Report, want ...string) {
@@ -24,12 +24,12 @@ func wantLosses(t *testing.T, r Report, want ...string) {
 // duel returns a report with a cell of this project and one of a peer.
 func duel(ours, peer Cell) Report {
 	ours.System = "ours"
-	ours.Condition = condition.Host.Name
+	ours.Condition = system.OneHost.Name
 	peer.System = "peer"
-	peer.Condition = condition.Host.Name
+	peer.Condition = system.OneHost.Name
 	return Report{
-		Conditions: []compare.ConditionInfo{{Condition: condition.Host}},
-		Systems:    []compare.SystemInfo{{Name: "ours", Ours: true}, {Name: "peer"}},
+		Conditions: []measure.ConditionInfo{{Condition: system.OneHost}},
+		Systems:    []measure.SystemInfo{{Name: "ours", Ours: true}, {Name: "peer"}},
 		Cells:      []Cell{ours, peer},
 	}
 }
@@ -52,15 +52,15 @@ func TestAnOverloadIsALossDespiteBetterFigures(t *testing.T) {
 }
 
 func TestReadsLoseOnlyToReadsOfTheSameConsistency(t *testing.T) {
-	linearizable := compare.Load{Op: load.ReadAny, InFlight: 16}
-	local := compare.Load{Op: load.ReadAny, InFlight: 16, Local: true}
+	linearizable := measure.Load{Op: load.ReadAny, InFlight: 16}
+	local := measure.Load{Op: load.ReadAny, InFlight: 16, Local: true}
 	peer := Cell{Load: local, PerSecond: 30}
 	wantLosses(t, duel(Cell{Load: linearizable, PerSecond: 10}, peer))
 	wantLosses(t, duel(Cell{Load: local, PerSecond: 20}, peer), "| ours | host | local reads of any entry, 16 in flight | requests/s | peer | 20 | 30 |")
 }
 
 func TestEachFigureBesideReadersCanBeALoss(t *testing.T) {
-	l := compare.Load{Op: load.Watched, Payload: 64, Rate: 100, Watchers: 2}
+	l := measure.Load{Op: load.Watched, Payload: 64, Rate: 100, Watchers: 2}
 	const row = "| ours | host | 64 B, 100 arrivals/s, beside 2 watchers | "
 	wantLosses(t, duel(
 		Cell{Load: l, DeliveryP99: 9 * time.Millisecond, ReadersPerSecond: 100, CPU: 8, RSS: 7 << 20},

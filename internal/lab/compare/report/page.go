@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 )
 
 // marked matches a generated part of a page, the command that generates it, if any, and its name.
@@ -73,7 +73,7 @@ func (r Report) part(name string) string {
 	case "logs":
 		return r.logs()
 	}
-	if slices.ContainsFunc(r.Conditions, func(c compare.ConditionInfo) bool { return c.Name == name }) {
+	if slices.ContainsFunc(r.Conditions, func(c measure.ConditionInfo) bool { return c.Name == name }) {
 		return r.summary(name)
 	}
 	return ""

@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 )
 
@@ -49,9 +48,9 @@ func legend(t *testing.T, path string) map[string]string {
 
 // latencyPlots draws the plots of systems, and returns their directory.
 func latencyPlots(t *testing.T, systems ...system.System) string {
-	raw := compare.Raw{Conditions: []compare.ConditionInfo{{Condition: condition.Host}}}
+	raw := measure.Raw{Conditions: []measure.ConditionInfo{{Condition: system.OneHost}}}
 	for _, s := range systems {
-		raw.Systems = append(raw.Systems, compare.SystemInfo{Name: s.Name, Server: s.Server})
+		raw.Systems = append(raw.Systems, measure.SystemInfo{Name: s.Name, Server: s.Server})
 		raw.Samples = append(raw.Samples, rounds(s.Name, light, time.Millisecond, 100, 100, 100)...)
 	}
 	dir := t.TempDir()

@@ -5,19 +5,19 @@ import (
 	"slices"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 	"paxos/internal/sys/terminal"
 )
 
 // hostLoads returns the selected loads of the condition host, the only one under which readers and crowds are measured.
-func (r Report) hostLoads(selected func(load.Op) bool) []compare.Load {
-	return slices.DeleteFunc(r.loads(condition.Host.Name), func(l compare.Load) bool { return !selected(l.Op) })
+func (r Report) hostLoads(selected func(load.Op) bool) []measure.Load {
+	return slices.DeleteFunc(r.loads(system.OneHost.Name), func(l measure.Load) bool { return !selected(l.Op) })
 }
 
 // hostFigure formats a figure of a system under a load, or returns a dash if it was not measured.
-func (r Report) hostFigure(system string, l compare.Load, q quantity) string {
-	c, ok := r.Find(condition.Host.Name, system, l)
+func (r Report) hostFigure(name string, l measure.Load, q quantity) string {
+	c, ok := r.Find(system.OneHost.Name, name, l)
 	if !ok {
 		return "-"
 	}
@@ -27,7 +27,7 @@ func (r Report) hostFigure(system string, l compare.Load, q quantity) string {
 // reads returns the rates of reads, with a row for each system and consistency.
 func (r Report) reads() string {
 	// Every system has local reads, so these name all columns.
-	loads := slices.DeleteFunc(r.hostLoads(load.Op.ReadsEntries), func(l compare.Load) bool { return !l.Local })
+	loads := slices.DeleteFunc(r.hostLoads(load.Op.ReadsEntries), func(l measure.Load) bool { return !l.Local })
 	if len(loads) == 0 {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (r Report) reads() string {
 }
 
 // readHead returns the head of a read's column.
-func readHead(l compare.Load) string {
+func readHead(l measure.Load) string {
 	switch l.Op {
 	case load.ReadAny:
 		return "any entry"

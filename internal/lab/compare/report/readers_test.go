@@ -8,23 +8,22 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 )
 
 func readersExample() Report {
-	anyEntry := compare.Load{Op: load.ReadAny, InFlight: 16}
-	anyLocal := compare.Load{Op: load.ReadAny, InFlight: 16, Local: true}
-	pagesLocal := compare.Load{Op: load.ReadPage, InFlight: 32, Local: true}
-	watched := rounds("ours", compare.Load{Op: load.Watched, Rate: 100, Watchers: 1000}, time.Millisecond, 100, 100, 100)
+	anyEntry := measure.Load{Op: load.ReadAny, InFlight: 16}
+	anyLocal := measure.Load{Op: load.ReadAny, InFlight: 16, Local: true}
+	pagesLocal := measure.Load{Op: load.ReadPage, InFlight: 32, Local: true}
+	watched := rounds("ours", measure.Load{Op: load.Watched, Rate: 100, Watchers: 1000}, time.Millisecond, 100, 100, 100)
 	for i, n := range []int{9, 5, 3} {
 		watched[i].DeliveryP99 = time.Duration(n) * time.Millisecond
 		watched[i].ReadersPerSecond = float64(n) * 1000
 	}
-	return Make(compare.Raw{
-		Conditions: []compare.ConditionInfo{{Condition: condition.Host}},
-		Systems: []compare.SystemInfo{
+	return Make(measure.Raw{
+		Conditions: []measure.ConditionInfo{{Condition: system.OneHost}},
+		Systems: []measure.SystemInfo{
 			{Name: "ours", Ours: true, Reads: system.ReadCalls{Linearizable: "GET", Local: "local GET"}},
 			{Name: "peer", Reads: system.ReadCalls{Local: "direct"}},
 		},
@@ -33,9 +32,9 @@ func readersExample() Report {
 			rounds("ours", anyLocal, time.Millisecond, 20),
 			rounds("peer", anyLocal, time.Millisecond, 30),
 			rounds("peer", pagesLocal, time.Millisecond, 40),
-			rounds("ours", compare.Load{Op: load.Single, InFlight: 64}, 3*time.Millisecond, 700),
+			rounds("ours", measure.Load{Op: load.Single, InFlight: 64}, 3*time.Millisecond, 700),
 			watched,
-			rounds("peer", compare.Load{Op: load.Watched, Rate: 100}, time.Second, 10, 10, 10),
+			rounds("peer", measure.Load{Op: load.Watched, Rate: 100}, time.Second, 10, 10, 10),
 		),
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"paxos/internal/base/stats"
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 )
 
 // Report is the result of a comparison.
@@ -15,11 +15,11 @@ type Report struct {
 	Command    string                  `json:"command,omitempty"`
 	Started    time.Time               `json:"started"`
 	CPUs       int                     `json:"cpus"`
-	Conditions []compare.ConditionInfo `json:"conditions"`
-	Systems    []compare.SystemInfo    `json:"systems"`
+	Conditions []measure.ConditionInfo `json:"conditions"`
+	Systems    []measure.SystemInfo    `json:"systems"`
 	Cells      []Cell                  `json:"cells,omitempty"`
-	Timelines  []compare.Timeline      `json:"timelines,omitempty"`
-	Timings    []compare.Timing        `json:"timings,omitempty"`
+	Timelines  []measure.Timeline      `json:"timelines,omitempty"`
+	Timings    []measure.Timing        `json:"timings,omitempty"`
 }
 
 // Cell is the result of one system with one load under one
@@ -30,7 +30,7 @@ type Cell struct {
 	Ours      bool   `json:"ours"`
 	Bare      bool   `json:"bare,omitempty"`
 	Server    bool   `json:"server,omitempty"`
-	compare.Load
+	measure.Load
 	Rounds int `json:"rounds"`
 	// Overloaded reports whether the system kept up with an open loop in at most half of the rounds.
 	Overloaded bool `json:"overloaded,omitempty"`
@@ -67,11 +67,11 @@ type Cell struct {
 }
 
 // Make computes the report.
-func Make(raw compare.Raw) Report {
+func Make(raw measure.Raw) Report {
 	r := Report{Started: raw.Started, CPUs: raw.CPUs, Conditions: raw.Conditions, Systems: raw.Systems, Timelines: raw.Timelines, Timings: raw.Timings}
 	type trial struct {
 		condition string
-		load      compare.Load
+		load      measure.Load
 	}
 	var trials []trial
 	for _, s := range raw.Samples {
@@ -81,7 +81,7 @@ func Make(raw compare.Raw) Report {
 	}
 	for _, t := range trials {
 		for _, s := range raw.Systems {
-			samples := slices.DeleteFunc(slices.Clone(raw.Samples), func(x compare.Sample) bool {
+			samples := slices.DeleteFunc(slices.Clone(raw.Samples), func(x measure.Sample) bool {
 				return x.System != s.Name || x.Condition != t.condition || x.Load != t.load
 			})
 			if len(samples) > 0 {
@@ -100,7 +100,7 @@ func Make(raw compare.Raw) Report {
 }
 
 // Find returns the cell of a system.
-func (r Report) Find(condition, system string, l compare.Load) (Cell, bool) {
+func (r Report) Find(condition, system string, l measure.Load) (Cell, bool) {
 	for _, c := range r.Cells {
 		if c.Condition == condition && c.System == system && c.Load == l {
 			return c, true
@@ -110,7 +110,7 @@ func (r Report) Find(condition, system string, l compare.Load) (Cell, bool) {
 }
 
 // loads returns the loads that were measured under a condition.
-func (r Report) loads(condition string) (all []compare.Load) {
+func (r Report) loads(condition string) (all []measure.Load) {
 	for _, c := range r.Cells {
 		if c.Condition == condition && !slices.Contains(all, c.Load) {
 			all = append(all, c.Load)
@@ -123,10 +123,10 @@ func (r Report) loads(condition string) (all []compare.Load) {
 const copies = 3
 
 // cell computes the medians of the samples of one cell.
-func cell(samples []compare.Sample) Cell {
+func cell(samples []measure.Sample) Cell {
 	rounds := samples[0].Rounds
-	rate := func(s compare.Sample) float64 { return s.PerSecond() }
-	each := func(s compare.Sample) float64 { return max(float64(s.All), 1) }
+	rate := func(s measure.Sample) float64 { return s.PerSecond() }
+	each := func(s measure.Sample) float64 { return max(float64(s.All), 1) }
 	var keptUp int // a round without a sample had an overload at a lower rate
 	var refused uint64
 	for _, s := range samples {
@@ -144,25 +144,25 @@ func cell(samples []compare.Sample) Cell {
 		PerSecond:  median(samples, rate),
 		Least:      slices.Min(figures(samples, rate)),
 		Most:       slices.Max(figures(samples, rate)),
-		P50:        median(samples, func(s compare.Sample) time.Duration { return s.P50 }),
-		P90:        median(samples, func(s compare.Sample) time.Duration { return s.P90 }),
-		P99:        median(samples, func(s compare.Sample) time.Duration { return s.P99 }),
-		P999:       median(samples, func(s compare.Sample) time.Duration { return s.P999 }),
-		Max:        median(samples, func(s compare.Sample) time.Duration { return s.Max }),
-		CPU:        median(samples, func(s compare.Sample) float64 { return s.CPU.Seconds() / each(s) * 1e6 }),
-		RSS:        median(samples, func(s compare.Sample) float64 { return float64(s.PeakRSS) }),
-		Anon:       median(samples, func(s compare.Sample) float64 { return float64(s.Anon) }),
-		Client:     median(samples, func(s compare.Sample) float64 { return float64(s.Client) }),
-		Fsyncs:     median(samples, func(s compare.Sample) float64 { return float64(s.Syncs) / each(s) }),
-		Written: median(samples, func(s compare.Sample) float64 {
+		P50:        median(samples, func(s measure.Sample) time.Duration { return s.P50 }),
+		P90:        median(samples, func(s measure.Sample) time.Duration { return s.P90 }),
+		P99:        median(samples, func(s measure.Sample) time.Duration { return s.P99 }),
+		P999:       median(samples, func(s measure.Sample) time.Duration { return s.P999 }),
+		Max:        median(samples, func(s measure.Sample) time.Duration { return s.Max }),
+		CPU:        median(samples, func(s measure.Sample) float64 { return s.CPU.Seconds() / each(s) * 1e6 }),
+		RSS:        median(samples, func(s measure.Sample) float64 { return float64(s.PeakRSS) }),
+		Anon:       median(samples, func(s measure.Sample) float64 { return float64(s.Anon) }),
+		Client:     median(samples, func(s measure.Sample) float64 { return float64(s.Client) }),
+		Fsyncs:     median(samples, func(s measure.Sample) float64 { return float64(s.Syncs) / each(s) }),
+		Written: median(samples, func(s measure.Sample) float64 {
 			return float64(s.Written) / each(s) / float64(copies*max(s.Load.Payload, 1))
 		}),
-		DeliveryP99:      median(samples, func(s compare.Sample) time.Duration { return s.DeliveryP99 }),
-		ReadersPerSecond: median(samples, func(s compare.Sample) float64 { return s.ReadersPerSecond }),
+		DeliveryP99:      median(samples, func(s measure.Sample) time.Duration { return s.DeliveryP99 }),
+		ReadersPerSecond: median(samples, func(s measure.Sample) float64 { return s.ReadersPerSecond }),
 	}
 }
 
-func figures[T cmp.Ordered](samples []compare.Sample, figure func(compare.Sample) T) (all []T) {
+func figures[T cmp.Ordered](samples []measure.Sample, figure func(measure.Sample) T) (all []T) {
 	for _, s := range samples {
 		all = append(all, figure(s))
 	}
@@ -170,6 +170,6 @@ func figures[T cmp.Ordered](samples []compare.Sample, figure func(compare.Sample
 }
 
 // median returns the median of a figure.
-func median[T cmp.Ordered](samples []compare.Sample, figure func(compare.Sample) T) T {
+func median[T cmp.Ordered](samples []measure.Sample, figure func(measure.Sample) T) T {
 	return stats.Median(figures(samples, figure))
 }

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/compare"
-	"paxos/internal/lab/compare/condition"
+	"paxos/internal/lab/compare/measure"
+	"paxos/internal/lab/compare/system"
 	"paxos/internal/lab/testutil/ensure"
 )
 
@@ -15,15 +15,15 @@ import (
 var must = ensure.NoError
 
 var (
-	full  = compare.Load{Payload: 64, InFlight: 1024}
-	light = compare.Load{Payload: 64, Rate: 100}
-	heavy = compare.Load{Payload: 64, Rate: 1000}
+	full  = measure.Load{Payload: 64, InFlight: 1024}
+	light = measure.Load{Payload: 64, Rate: 100}
+	heavy = measure.Load{Payload: 64, Rate: 1000}
 )
 
 // rounds returns a phase of one second for each rate.
-func rounds(system string, l compare.Load, p50 time.Duration, rates ...uint64) (all []compare.Sample) {
+func rounds(system string, l measure.Load, p50 time.Duration, rates ...uint64) (all []measure.Sample) {
 	for _, rate := range rates {
-		all = append(all, compare.Sample{
+		all = append(all, measure.Sample{
 			Condition: "host", System: system, Load: l, Rounds: 3, CPU: time.Second, PeakRSS: 50 << 20, Written: int64(rate) * 2 * 64 * 3 * 5,
 			Result: load.Result{Operations: rate, Offered: uint64(l.Rate), All: 2 * rate, Elapsed: time.Second, P50: p50, P99: 2 * p50},
 		})
@@ -32,14 +32,14 @@ func rounds(system string, l compare.Load, p50 time.Duration, rates ...uint64) (
 }
 
 func example() Report {
-	raw := compare.Raw{
-		Conditions: []compare.ConditionInfo{{Condition: condition.Host}},
-		Systems: []compare.SystemInfo{
+	raw := measure.Raw{
+		Conditions: []measure.ConditionInfo{{Condition: system.OneHost}},
+		Systems: []measure.SystemInfo{
 			{Name: "ours", Ours: true, Server: true, FailOvers: []time.Duration{1400 * time.Millisecond, 90 * time.Millisecond, 100 * time.Millisecond}},
 			{Name: "slow", Server: true}, {Name: "fast", Server: true}, {Name: "library"}, {Name: "bare", Bare: true},
 		},
 	}
-	for _, samples := range [][]compare.Sample{
+	for _, samples := range [][]measure.Sample{
 		rounds("ours", full, time.Millisecond, 900, 500, 100),
 		rounds("slow", full, time.Second, 10),
 		rounds("fast", full, time.Second, 100),
@@ -64,7 +64,7 @@ func TestACellHasMediansAndTheRatioToTheBestPeerOfItsClass(t *testing.T) {
 }
 
 func TestARateIsSustainedOnlyInAMajorityOfAllRounds(t *testing.T) {
-	for _, l := range []compare.Load{light, heavy} {
+	for _, l := range []measure.Load{light, heavy} {
 		for system, want := range map[string]bool{"ours": false, "slow": true} {
 			if c, ok := example().Find("host", system, l); !ok || c.Overloaded != want {
 				t.Errorf("%s, %s: %+v", system, l, c)

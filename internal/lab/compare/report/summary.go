@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"paxos/internal/lab/compare/compare"
+	"paxos/internal/lab/compare/measure"
 	"paxos/internal/lab/compare/system"
 	"paxos/internal/sys/terminal"
 )
@@ -31,7 +31,7 @@ var (
 )
 
 // headline returns the quantity that matters under a load.
-func headline(l compare.Load) quantity {
+func headline(l measure.Load) quantity {
 	if l.LogStep != "" {
 		return logRecords
 	}
@@ -47,7 +47,7 @@ func headline(l compare.Load) quantity {
 // summary returns the closed loops of a condition, with a column for each load.
 func (r Report) summary(condition string) string {
 	t := newTable("system")
-	var loads []compare.Load
+	var loads []measure.Load
 	for _, l := range r.loads(condition) {
 		if l.Rate > 0 {
 			continue
@@ -69,7 +69,7 @@ func (r Report) summary(condition string) string {
 // singleWrites returns the results of one write of 64 bytes in flight, under each condition.
 // It omits the rate where packets are delayed: a phase there has too few writes for a precise one.
 func (r Report) singleWrites() string {
-	single := compare.Load{Payload: 64, InFlight: 1}
+	single := measure.Load{Payload: 64, InFlight: 1}
 	if !slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Load == single }) {
 		return ""
 	}
@@ -92,7 +92,7 @@ func (r Report) singleWrites() string {
 }
 
 // figure formats a quantity of a cell, or returns a dash if there is no such cell.
-func (r Report) figure(condition, system string, l compare.Load, q quantity) string {
+func (r Report) figure(condition, system string, l measure.Load, q quantity) string {
 	if c, ok := r.Find(condition, system, l); ok {
 		return number(q.of(c))
 	}

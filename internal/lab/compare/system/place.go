@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/condition"
 )
 
 // Place is the replica that gets the load.
@@ -72,7 +71,7 @@ func (r *Running) RunBesideReaders(ctx context.Context, p load.Phase) (result lo
 // all processors busy, and the client's wait for one is not the server's latency.
 func (r *Running) PreferWriter() (restore func()) {
 	writer := r.loaders[0] // Run uses the first client that is ready, and clients always are
-	return condition.RaisePriority(writer.process.Pid())
+	return RaisePriority(writer.process.Pid())
 }
 
 // RunEverywhere generates the same load at all servers at once.

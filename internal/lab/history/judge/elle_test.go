@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/lab/history"
-	"paxos/internal/lab/testutil/race"
+	"paxos/internal/lab/testutil/size"
 )
 
 // exported writes a history for Elle and reads it again.
@@ -79,7 +79,7 @@ func TestElleJudgesAsTheJudgesDo(t *testing.T) {
 // In a history of thousands of operations, one answer is stale by some appends.
 // With the race detector, only the first of these histories is checked.
 func TestAStaleLengthIsVisibleToElle(t *testing.T) {
-	for _, behind := range race.First(1, []int64{20, 0, 1000}) {
+	for _, behind := range size.FirstWithRace(1, []int64{20, 0, 1000}) {
 		ops := longHistory(1500)
 		pairs, err := history.Pairs(ops)
 		must(t, err)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/lab/local/ports"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/node"
 	"paxos/internal/sys/config"
 	"paxos/internal/transport/multicast"
@@ -21,7 +21,7 @@ import (
 func FreeGroups() (groups [protocol.Groups]netip.AddrPort, err error) {
 	// 239.255/16 is for local use (RFC 2365).
 	addr := netip.AddrFrom4([4]byte{239, 255, byte(rand.IntN(256)), byte(1 + rand.IntN(254))})
-	chosen, err := ports.Choose(len(groups), func(port int) (io.Closer, error) {
+	chosen, err := process.ChoosePorts(len(groups), func(port int) (io.Closer, error) {
 		return net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: port})
 	})
 	if err != nil {

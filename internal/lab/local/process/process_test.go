@@ -21,6 +21,10 @@ import (
 const beParent = "PAXOS_TEST_BE_PARENT"
 
 func TestMain(m *testing.M) {
+	if port := os.Getenv("PAXOS_TEST_PORT"); port != "" {
+		reserveAsChild(port)
+		return
+	}
 	if dir := os.Getenv(beParent); dir != "" {
 		p, err := NewSet().Start(shell(dir, "trap '' TERM; while :; do sleep 1; done"))
 		if err != nil {

@@ -17,7 +17,6 @@ import (
 	"strings"
 	"sync"
 
-	"paxos/internal/lab/local/ports"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/system"
@@ -201,7 +200,7 @@ func (c *Cluster) Close() {
 // chooses the same ones with this function while this process runs.
 func FreeAddresses(count int) ([]string, error) {
 	address := func(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
-	chosen, err := ports.Choose(count, func(port int) (io.Closer, error) { return net.Listen("tcp", address(port)) })
+	chosen, err := process.ChoosePorts(count, func(port int) (io.Closer, error) { return net.Listen("tcp", address(port)) })
 	if err != nil {
 		return nil, err
 	}

@@ -8,4 +8,7 @@
 //
 // Call it from a test, not while the package is initialised: only then does go test take the
 // variable into account when it reuses a result.
+//
+// Code that runs in one goroutine takes 5 to 10 times as long with the race detector, which can find
+// nothing there. [FirstWithRace] drops cases that every run without the detector must have.
 package size

@@ -2,4 +2,4 @@
 
 package main
 
-import _ "paxos/internal/lab/counters" // for .ci/soak
+import _ "paxos/internal/lab/local/process" // for .ci/soak

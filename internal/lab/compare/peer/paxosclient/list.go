@@ -8,8 +8,8 @@ import (
 	"net/http"
 	"sync/atomic"
 
-	"paxos/internal/lab/bench/rawhttp"
 	"paxos/internal/lab/compare/listload"
+	"paxos/internal/sys/httpx"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -36,11 +36,11 @@ func (s *listServer) Fill(ctx context.Context, count int, text func(int) []byte)
 }
 
 // connection is a listload.Reader and a listload.Writer.
-type connection struct{ *rawhttp.Conn }
+type connection struct{ *httpx.RawConn }
 
 // connect opens a connection that lasts until ctx ends or Close is called.
 func (s *listServer) connect(ctx context.Context) (*connection, error) {
-	conn, err := rawhttp.Dial(ctx, s.address)
+	conn, err := httpx.DialRaw(ctx, s.address)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/peer/loopback"
 	"paxos/internal/lab/compare/replica"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/node"
@@ -20,7 +19,7 @@ type roles struct {
 }
 
 func openRoles(_ context.Context, s replica.Spec) (replica.Driver, error) {
-	c, err := loopback.Config(s.Config)
+	c, err := cluster.LoopbackConfig(s.Config)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/lab/compare/peer/loopback"
 	"paxos/internal/lab/compare/replica"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/node"
@@ -32,7 +31,7 @@ type proposer struct {
 }
 
 func openProposer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
-	c, err := loopback.Config(s.Config)
+	c, err := cluster.LoopbackConfig(s.Config)
 	if err != nil {
 		return nil, err
 	}

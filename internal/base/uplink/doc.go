@@ -1,4 +1,0 @@
-// Package uplink estimates how many bytes a client should send at a time, so that the
-// size of its batches follows its link. A batch has what the link carries in a quarter of
-// the attempt timeout, and at least 4 KiB. Distance and slow disks do not count.
-package uplink

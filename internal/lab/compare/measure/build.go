@@ -1,0 +1,45 @@
+package measure
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// build builds paxos and the given programs of package peer into a
+// directory, each with the versions in the go.mod of its own module.
+func build(ctx context.Context, out string, programs []string) error {
+	where, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "paxos").Output()
+	if err != nil {
+		return fmt.Errorf("find the module paxos (start the benchmark in its own folder): %w", err)
+	}
+	root := strings.TrimSpace(string(where))
+	dirs := []string{filepath.Join(root, "cmd", "paxos")}
+	for _, program := range programs {
+		dirs = append(dirs, filepath.Join(root, "internal", "lab", "compare", "peer", program))
+	}
+	for _, dir := range dirs {
+		command := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", filepath.Join(out, filepath.Base(dir)))
+		command.Dir = dir
+		if text, err := command.CombinedOutput(); err != nil {
+			return fmt.Errorf("build %s: %w\n%s", dir, err, text)
+		}
+		if err := flush(filepath.Join(out, filepath.Base(dir))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// flush writes a file to the disk now, so that the kernel does not write it during a measurement.
+func flush(path string) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return f.Sync()
+}

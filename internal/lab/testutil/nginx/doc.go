@@ -1,4 +1,0 @@
-//go:build integration
-
-// Package nginx runs nginx for tests.
-package nginx

@@ -1,0 +1,32 @@
+package httpx
+
+import (
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestAPeerMustSendOneOfTheAcceptedTokens(t *testing.T) {
+	for _, c := range []struct {
+		sent, accepted string
+		admitted       bool
+	}{
+		{"", "", true},
+		{"a", "", true},
+		{"", "a", false},
+		{"b c", "a", false},
+		{"a b", "a", true},
+		{"b a", "c a", true},
+	} {
+		r := &http.Request{Header: make(http.Header)}
+		SendToken(r.Header, strings.Fields(c.sent))
+		err := CheckPeer(r, strings.Fields(c.accepted))
+		if errors.Is(err, ErrPeerToken) == c.admitted {
+			t.Errorf("%+v: %v", c, err)
+		}
+		if err != nil && strings.Contains(err.Error(), "--insecure") != (c.sent == "") {
+			t.Errorf("%+v: only a peer without a token may be an earlier release: %v", c, err)
+		}
+	}
+}

@@ -1,2 +1,0 @@
-// Package contract tests what package transport promises of every transport.
-package contract

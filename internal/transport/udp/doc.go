@@ -1,2 +1,0 @@
-// Package udp sends batches of datagrams for packages multicast and unicast.
-package udp
