@@ -71,7 +71,7 @@ func TestACopyFromBeforeTheGrowthStops(t *testing.T) {
 			stopAll(nodes)
 			for _, n := range nodes[1:] {
 				if forget {
-					must(t, os.Remove(filepath.Join(n.options.Dir, storage.SightingsName)))
+					must(t, os.Remove(filepath.Join(n.options.Dir, datadir.Sightings)))
 				}
 				n.start()
 			}
@@ -100,7 +100,7 @@ func TestTheCopyOfAFormerMemberServesNothing(t *testing.T) {
 			founder.start()
 			time.Sleep(10 * time.Second) // its first requests fail
 			for _, n := range nodes[1:] {
-				must(t, os.Remove(filepath.Join(n.options.Dir, storage.SightingsName)))
+				must(t, os.Remove(filepath.Join(n.options.Dir, datadir.Sightings)))
 				n.start()
 			}
 			eventually(t, "the copy stops", func() bool { return founder.Err() != nil })
@@ -264,7 +264,7 @@ func TestCopiesOfRebuiltMembersLearnOfTheirRemoval(t *testing.T) {
 			n.rejoin(nodes[2])
 		}
 		stopAll(nodes)
-		must(t, os.RemoveAll(filepath.Join(nodes[2].options.Dir, storage.SightingsName)))
+		must(t, os.RemoveAll(filepath.Join(nodes[2].options.Dir, datadir.Sightings)))
 		for i, n := range nodes[:2] {
 			putBack[i]()
 			n.start()

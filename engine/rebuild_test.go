@@ -183,7 +183,7 @@ func TestTheStoreOfAnotherFoundingIsNeverDeleted(t *testing.T) {
 		n.wantNotRebuilt("belongs to another cluster")
 		n.garble(storage.IdentityName)
 		n.wantNotRebuilt("belongs to another cluster")
-		n.garble(storage.FoundingName) // nothing tells any more
+		n.garble(datadir.Founding) // nothing tells any more
 		n.wantRebuilt()
 		if keptStores(n) != 1 {
 			t.Error("the store is not kept")

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/sys/unix"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/node"
@@ -108,7 +109,7 @@ func TestARunningNodeIsFoundWhole(t *testing.T) {
 func TestADraftIsALeftoverOnlyInAStoppedStore(t *testing.T) {
 	dir := t.TempDir()
 	s := startNode(t, dir, nil)
-	draft := filepath.Join(dir, storage.OutputName+".new") // a server never writes this one
+	draft := filepath.Join(dir, datadir.Output+".new") // a server never writes this one
 	unknown := filepath.Join(dir, "unknown")
 	must(t, os.WriteFile(draft, nil, 0o600))
 	must(t, os.WriteFile(unknown, nil, 0o600))

@@ -31,7 +31,7 @@ type promiseBound struct {
 	damage error  // why Open has found it not to be, if it exists
 }
 
-// open takes the result of Store.loadNote for the note.
+// open takes the result of Notes.load for the note.
 func (p *promiseBound) open(content []byte, damage error) {
 	if len(content) != 8 {
 		p.damage = damage

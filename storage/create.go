@@ -70,9 +70,9 @@ func inEmptyFolder(o Options, build func(Options) (Identity, error)) (id Identit
 // fill writes the first checkpoint. Pieces and chunks have their own transactions; the last one
 // writes the head, the state and the name of the image.
 func fill(o Options, id Identity, covers Position, c Contents) (err error) {
-	s := &Store{storeFiles: newStoreFiles(o.FS, o.Dir, id), transactionBytes: defaultTransactionBytes, images: imageSet{writing: map[uint32]bool{}}}
+	s := newStore(Options{FS: o.FS, Dir: o.Dir}, id)
 	if c.Founding != 0 {
-		if err := s.SaveFounding(protocol.FoundingVote{ID: c.Founding}); err != nil {
+		if err := s.Notes.SaveFounding(protocol.FoundingVote{ID: c.Founding}); err != nil {
 			return err
 		}
 	}

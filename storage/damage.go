@@ -83,7 +83,7 @@ func (s *Store) partError(p Part, doing string, err error) error {
 	case vfs.TooManyFiles(err): // the scrubber must not end a store that nothing else has failed to read
 		return fmt.Errorf("%s: %w", doing, err)
 	case !errors.Is(err, ErrCorrupt), s.onDamage == nil:
-		return s.fail(doing, err)
+		return s.firstErr.fail(doing, err)
 	}
 	s.votes.distrust() // other votes may be in the same damaged block
 	d := &Damage{Part: p, Structure: errors.Is(err, kv.ErrCorrupt) || errors.Is(err, errMissing), Err: fmt.Errorf("%s: %w", doing, err)}
@@ -218,7 +218,7 @@ func (s *Store) ReplaceChunk(c Chunk) error {
 		if tx.Get(BucketChunks, key) == nil {
 			return nil
 		}
-		if _, err := s.front.references.drop(tx, &s.storeFiles, key); err != nil {
+		if _, err := s.front.references.drop(tx, s.storeFiles, key); err != nil {
 			return err
 		}
 		return s.writeChunk(tx, c)

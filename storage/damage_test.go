@@ -5,6 +5,7 @@ import (
 	"errors"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 )
 
@@ -141,13 +142,13 @@ func TestAPeersImageReplacesTheOnlyOne(t *testing.T) {
 
 func TestTheProgressOfTheScrubberIsKeptUnlessItIsDamaged(t *testing.T) {
 	w, progress := opened1(t), Scrub{Running: true, Chunk: 3, Chunks: 9, Ended: 77, Repairs: 2}
-	must(t, w.store.SaveScrub(progress))
+	must(t, w.store.Notes.SaveScrub(progress))
 	w.powerCut()
-	if reopened(t, w); w.store.Scrub() != progress {
-		t.Errorf("restored %+v", w.store.Scrub())
+	if reopened(t, w); w.store.Notes.Scrub() != progress {
+		t.Errorf("restored %+v", w.store.Notes.Scrub())
 	}
-	flip(ScrubName, 12)(t, w)
-	if got := w.store.Scrub(); got != (Scrub{}) {
+	flip(datadir.Scrub, 12)(t, w)
+	if got := w.store.Notes.Scrub(); got != (Scrub{}) {
 		t.Errorf("from a damaged file: %+v", got)
 	}
 }

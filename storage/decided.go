@@ -122,7 +122,7 @@ func (s *Store) Decisions(span protocol.Span, most int) ([]protocol.Decision, er
 		return nil, nil // the peer asks again, or asks another one
 	}
 	if err != nil {
-		return nil, s.fail("read decided values", err)
+		return nil, s.firstErr.fail("read decided values", err)
 	}
 	decisions := make([]protocol.Decision, len(refs))
 	for n, r := range refs {

@@ -60,8 +60,6 @@
 // a checkpoint's state; cores.go and checkpointer.go hold the helpers above a store;
 // inlog.go, references.go and logsize.go are about values that stay in the log; image.go writes images;
 // sections.go reads parts of chunks; damage.go and head.go replace damaged parts,
-// salvage.go and unread.go implement rule 14, and scrub.go saves the progress of the scrubber;
-// learned.go restores the decisions after the checkpoint, and output.go has how far a learner has printed;
-// folder.go notices deleted files, sightings.go has the progress of other stores, and unfit.go marks
-// a store that must not start again.
+// salvage.go and unread.go implement rule 14; learned.go restores the decisions after
+// the checkpoint, and folder.go notices deleted files.
 package storage

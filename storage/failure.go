@@ -23,6 +23,10 @@ var (
 	ErrNotFormatted = errors.New("no store")
 	// ErrForeign is returned when the store has another identity or format than expected.
 	ErrForeign = datadir.ErrForeign
+	// ErrDiverged is returned for the store of a server that has another state than a majority.
+	ErrDiverged = datadir.ErrDiverged
+	// ErrOutdated is returned for a store that is behind what a peer has seen of it. It matches ErrCorrupt.
+	ErrOutdated = datadir.ErrOutdated
 	// ErrLocked is returned when another process uses the folder.
 	ErrLocked = errors.New("store is in use by another process")
 	// ErrDiskFull is returned when the disk or a quota is full.
@@ -51,6 +55,7 @@ func classify(err error) error {
 
 // firstError holds the first error of a store (rule 9). It is safe for concurrent use.
 type firstError struct {
+	dir     string      // of the store, for the text of the error
 	onFirst func(error) // Options.OnEnd
 	err     atomic.Pointer[error]
 }
@@ -81,21 +86,21 @@ func wrapDiskFull(err error, dir string) error {
 }
 
 // fail ends the store with err, which occurred while doing something.
-func (s *Store) fail(doing string, err error) error {
+func (e *firstError) fail(doing string, err error) error {
 	const lasting = "nothing that was acknowledged is lost"
-	err = Denied(wrapDiskFull(classify(err), s.dir), s.dir)
+	err = Denied(wrapDiskFull(classify(err), e.dir), e.dir)
 	switch {
 	case errors.Is(err, wal.ErrCorrupt):
-		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, s.dir, datadir.DisplacedRemedy)
+		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, e.dir, datadir.DisplacedRemedy)
 	case errors.Is(err, ErrCorrupt):
-		err = fmt.Errorf("%s: %w: store %s closed", doing, err, s.dir)
+		err = fmt.Errorf("%s: %w: store %s closed", doing, err, e.dir)
 	case errors.Is(err, ErrDiskFull), errors.Is(err, fs.ErrPermission):
 		err = fmt.Errorf("%s: %w: the store is closed: %s", doing, err, lasting)
 	case errors.Is(err, fs.ErrNotExist):
-		err = fmt.Errorf("%s: %w: store %s closed; start it again, and delete no files of a store or its journal", doing, err, s.dir)
+		err = fmt.Errorf("%s: %w: store %s closed; start it again, and delete no files of a store or its journal", doing, err, e.dir)
 	default:
 		err = fmt.Errorf("%s: %w: store %s closed after an I/O error; fix the disk and restart: %s",
-			doing, err, s.dir, lasting)
+			doing, err, e.dir, lasting)
 	}
-	return s.firstErr.end(err)
+	return e.end(err)
 }

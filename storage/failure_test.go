@@ -203,8 +203,8 @@ func TestABatchThatIsTooLargeIsRefusedAndTheStoreLives(t *testing.T) {
 
 func TestAFullDiskNamesTheFolderAndTheRemedy(t *testing.T) {
 	const want = "write 3 records to the log: disk is full: free space for /data and start again: no space left on device: the store is closed: nothing that was acknowledged is lost"
-	s := &Store{storeFiles: storeFiles{dir: "/data"}}
-	if got := s.fail("write 3 records to the log", unix.ENOSPC); got.Error() != want {
+	first := firstError{dir: "/data"}
+	if got := first.fail("write 3 records to the log", unix.ENOSPC); got.Error() != want {
 		t.Error(got)
 	}
 }

@@ -43,7 +43,7 @@ func (s *Store) CheckFolder() error {
 		return s.firstErr.end(fmt.Errorf("%w: %s was deleted, moved or replaced while the store was open; %s", ErrCorrupt, path, datadir.DisplacedRemedy))
 	}
 	if err := s.log.CheckNames(); err != nil {
-		return s.fail("check the files of the log", err)
+		return s.firstErr.fail("check the files of the log", err)
 	}
 	// Open refuses a log with a gap, even if no value is in it. So all values up to the gap become due to move
 	// to the database; see firstAllowed. The move meets those that are lost, which are then repaired.

@@ -137,10 +137,10 @@ func (s *Store) dropFront(after string) error {
 	err := s.log.DropBefore(Position{Segment: first})
 	s.logFrontMu.Unlock()
 	if err != nil {
-		return s.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
+		return s.firstErr.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
 	}
 	if err := s.log.Prepare(); err != nil { // here, so that a vote need not wait for a new file
-		return s.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
+		return s.firstErr.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if o, err = o.withDefaults(); err != nil {
 		return false, err
 	}
-	s := &Store{storeFiles: newStoreFiles(o.FS, o.Dir, Identity{})}
+	s := newStore(Options{FS: o.FS, Dir: o.Dir}, Identity{})
 	defer func() { err = errors.Join(err, s.release()) }()
 	head, inLog, err := s.openDamagedHead(o)
 	if err != nil || head == nil {
@@ -47,7 +47,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if err := syncDatabase(s.db); err != nil {
 		return false, err
 	}
-	s.countRepair()
+	s.Notes.countRepair()
 	err = s.update("write the head again", func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyHead), head) })
 	return err == nil, err
 }

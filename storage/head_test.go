@@ -63,8 +63,8 @@ func TestOnlyTheCheckpointsOwnHeadRepairsIt(t *testing.T) {
 	}
 	s, r, err := Open(o)
 	must(t, err)
-	if string(r.Head) != head || r.Recovering || s.Scrub().Repairs != 1 {
-		t.Errorf("a head of %d bytes, recovering: %t, %+v", len(r.Head), r.Recovering, s.Scrub())
+	if string(r.Head) != head || r.Recovering || s.Notes.Scrub().Repairs != 1 {
+		t.Errorf("a head of %d bytes, recovering: %t, %+v", len(r.Head), r.Recovering, s.Notes.Scrub())
 	}
 	must(t, s.Close(nil))
 }

@@ -270,7 +270,7 @@ func (s *Store) deleteChunks(tx kv.Tx, keys [][]byte) error {
 		return err
 	}
 	for _, key := range keys {
-		if _, err := s.front.references.drop(tx, &s.storeFiles, key); err != nil {
+		if _, err := s.front.references.drop(tx, s.storeFiles, key); err != nil {
 			return err
 		}
 	}

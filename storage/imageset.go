@@ -32,8 +32,6 @@ func (set *imageSet) open(tx kv.Tx, files *storeFiles, st *state) error {
 		return files.damaged("chunks below %d are dropped, but the list has %d only", named.Kept, st.ChunkCount)
 	}
 	set.named.Store(&named)
-	set.writing = make(map[uint32]bool)
-	set.holds = make(map[*Hold]bool)
 	set.generation = max(named.Newest.Generation, named.Before.Generation)
 	for _, g := range generations(tx) { // a new image must not take over the pieces that a crash has left
 		set.generation = max(set.generation, g)

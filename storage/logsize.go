@@ -64,7 +64,7 @@ func (s *Store) FreeSpares() error {
 
 func (s *Store) freeSpares() error {
 	if err := s.log.FreeSpares(); err != nil {
-		return s.fail("remove the log's spare files", err)
+		return s.firstErr.fail("remove the log's spare files", err)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (s *Store) MoveChunks(chunks []Chunk) error {
 	defer s.databaseMu.Unlock()
 	err := s.update(fmt.Sprintf("move %d chunks out of the log", len(chunks)), func(tx kv.Tx) error {
 		for _, c := range chunks {
-			referred, err := s.front.references.drop(tx, &s.storeFiles, NumberKey(c.Number))
+			referred, err := s.front.references.drop(tx, s.storeFiles, NumberKey(c.Number))
 			if err == nil && referred { // otherwise dropped in the meantime, because an image covers it
 				err = s.writeChunk(tx, c)
 			}

@@ -106,14 +106,7 @@ func Open(o Options) (*Store, Restored, error) {
 	if err != nil {
 		return nil, Restored{}, err
 	}
-	s := &Store{
-		storeFiles:       newStoreFiles(o.FS, o.Dir, Identity{}),
-		journal:          o.Journal,
-		onDamage:         o.OnDamage,
-		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes),
-		shortHead:        minHeadInLog,
-		front:            logFront{logBytes: cmp.Or(o.LogBytes, defaultLogBytes), pins: make(map[*Pin]uint64)},
-	}
+	s := newStore(o, Identity{})
 	opened := false
 	defer func() {
 		if !opened { // also if a function in the options panics
@@ -128,6 +121,23 @@ func Open(o Options) (*Store, Restored, error) {
 	s.firstErr.onFirst = o.OnEnd // last, because OnEnd is not for the errors that Open returns
 	s.rememberFiles()
 	return s, restored, nil
+}
+
+// newStore returns a store whose files are not open yet.
+func newStore(o Options, id Identity) *Store {
+	files := newStoreFiles(o.FS, o.Dir, id)
+	firstErr := &firstError{dir: o.Dir}
+	return &Store{
+		Notes:            Notes{files: files, firstErr: firstErr},
+		storeFiles:       files,
+		firstErr:         firstErr,
+		journal:          o.Journal,
+		onDamage:         o.OnDamage,
+		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes),
+		shortHead:        minHeadInLog,
+		front:            logFront{logBytes: cmp.Or(o.LogBytes, defaultLogBytes), pins: make(map[*Pin]uint64)},
+		images:           imageSet{writing: make(map[uint32]bool), holds: make(map[*Hold]bool)},
+	}
 }
 
 // openError adds the folder and the remedy to an error of Open.
@@ -225,7 +235,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err := syncDatabase(s.db); err != nil {
 		return Restored{}, err
 	}
-	s.bound.open(s.loadNote(boundName))      // opening the log syncs its folder, which makes a visible note durable
+	s.bound.open(s.Notes.load(boundName))    // opening the log syncs its folder, which makes a visible note durable
 	if err := s.firstErr.get(); err != nil { // the volume did not answer that read
 		return Restored{}, err
 	}
@@ -246,7 +256,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	restored := r.done(report)
 	s.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
 	// The log is whole, so the highest promise is known, and a missing bound can be written again (rule 14).
-	if err := s.bound.keep(&s.storeFiles, restored.Promised); err != nil {
+	if err := s.bound.keep(s.storeFiles, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	return restored, s.indexVotes(r, restored.Votes)
@@ -321,10 +331,10 @@ func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
 		return err
 	}
 	s.setLast(st)
-	if err := s.images.open(tx, &s.storeFiles, &st); err != nil {
+	if err := s.images.open(tx, s.storeFiles, &st); err != nil {
 		return err
 	}
-	if err := s.front.open(tx, &s.storeFiles); err != nil {
+	if err := s.front.open(tx, s.storeFiles); err != nil {
 		return err
 	}
 	r.checkpoint(st, head)

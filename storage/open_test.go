@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -75,7 +76,7 @@ func diverged(store protocol.StoreID) change {
 	return func(t *testing.T, w *world) {
 		id := testIdentity
 		id.Version, id.Store = FormatVersion, store
-		must(t, vfs.Replace(w.fs, filepath.Join(testDir, DivergedName), id.encode()))
+		must(t, vfs.Replace(w.fs, filepath.Join(testDir, datadir.DivergedFile), id.encode()))
 	}
 }
 
@@ -227,7 +228,7 @@ func TestRecoveryTable(t *testing.T) {
 		{"12 a repair without a plan", old, repairing(newIdentity), isRestored, isRestored, nil, ""},
 		{"12 a repair that is done, but for its plan", old, repairing(RepairPlanName), isRestored, isRestored, nil, ""},
 		{"13 never used, with the head of an empty list", freshList, nothing, isNew, isNew, nil, ""},
-		{"20 another state than a majority", old, diverged(1), refused, refused, ErrDiverged, DivergedName},
+		{"20 another state than a majority", old, diverged(1), refused, refused, ErrDiverged, datadir.DivergedFile},
 		{"12 an earlier store in the folder had another state", old, diverged(2), isRestored, isRestored, nil, ""},
 		{"21 the last batch damaged, a chunk refers to it", referred, flipRecord, refused, refused, ErrCorrupt, firstSegment},
 	}

@@ -41,7 +41,7 @@ func (s *Store) ReleaseSpace() (more bool, err error) {
 		slack = 0
 	}
 	if more, err = db.Release(slack); err != nil {
-		return false, s.fail("release disk space", err)
+		return false, s.firstErr.fail("release disk space", err)
 	}
 	if !more {
 		s.diskLow.Store(false)

@@ -61,7 +61,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 	restored := r.done(wal.Report{End: s.salvagedAt})
 	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
-	if err := s.bound.keep(&s.storeFiles, restored.Promised); err != nil {
+	if err := s.bound.keep(s.storeFiles, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	clear(r.valuePositions) // replay will begin after them, so all votes are written again
@@ -82,7 +82,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 	if s.unread {
 		s.keepUnread(&next)
 	}
-	s.countRepair()
+	s.Notes.countRepair()
 	if err := s.writeState("continue after the damage in the log", next); err != nil || s.unread {
 		return restored, err
 	}
@@ -95,7 +95,7 @@ func (s *Store) SyncEnd() error {
 		return err
 	}
 	if err := s.log.SyncEnd(); err != nil {
-		return s.fail("record the end of the log", err)
+		return s.firstErr.fail("record the end of the log", err)
 	}
 	return nil
 }

@@ -52,7 +52,8 @@ func openSaved(o Options) (*Saved, error) {
 	if err := refuseUnreplayed(o); err != nil {
 		return nil, err
 	}
-	s := &Store{storeFiles: newStoreFiles(o.FS, o.Dir, id), readOnly: true}
+	s := newStore(Options{FS: o.FS, Dir: o.Dir}, id)
+	s.readOnly = true
 	r, err := s.readDatabase(o)
 	if err != nil {
 		return nil, errors.Join(err, s.release())

@@ -18,11 +18,13 @@ import (
 )
 
 // Store is an open store. One goroutine may call Commit, another one Checkpoint, PutChunks,
-// ReleaseSpace and ReadAgain, and a third one may use an ImageWriter. Each Save method is for one
-// goroutine at a time. All other methods except Close are safe for concurrent use.
+// ReleaseSpace and ReadAgain, and a third one may use an ImageWriter.
+// All other methods except Close are safe for concurrent use.
 type Store struct {
+	Notes Notes
+
 	// These fields do not change once the store is open. Until then, one goroutine uses all fields without their locks.
-	storeFiles
+	*storeFiles
 	lock             io.Closer
 	log              *wal.Log
 	journal          *wal.Journal  // shares the log's syncs with other stores; may be nil
@@ -53,7 +55,7 @@ type Store struct {
 	segments openSegments
 	bound    promiseBound
 	counters counters
-	firstErr firstError
+	firstErr *firstError
 
 	// These fields need no lock.
 	learned     atomic.Uint64 // the last instance whose decision is durable
@@ -80,8 +82,8 @@ func (s *Store) Commit(b *Batch) error {
 		return fmt.Errorf("commit to the store in %s: %w: %w; nothing was written", s.dir, fs.ErrInvalid, err)
 	}
 	// The bound becomes durable before the promise, so it also holds if damage takes the promise's record (rule 14).
-	if err := s.bound.keep(&s.storeFiles, b.highest.promise); err != nil {
-		return s.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
+	if err := s.bound.keep(s.storeFiles, b.highest.promise); err != nil {
+		return s.firstErr.fail(fmt.Sprintf("record a bound for ballot %s", b.highest.promise), err)
 	}
 	// The commit point. A crash during the write leaves the whole batch or none of it.
 	end, err := s.log.Commit(&b.log)
@@ -89,7 +91,7 @@ func (s *Store) Commit(b *Batch) error {
 	case errors.Is(err, ErrTooLarge): // the log is unchanged
 		return err
 	case err != nil:
-		return s.fail(fmt.Sprintf("write %d records to the log", b.Len()), err)
+		return s.firstErr.fail(fmt.Sprintf("write %d records to the log", b.Len()), err)
 	}
 	// Only now may a checkpoint cover this batch, or refer to its values instead of copying them.
 	start := Position{Segment: end.Segment, Offset: end.Offset - int64(b.log.Bytes())}
@@ -192,7 +194,7 @@ func (s *Store) view(doing string, read func(kv.Tx) error) error {
 	case s.readOnly:
 		return fmt.Errorf("%s: %w", doing, classify(err))
 	default:
-		return s.fail(doing, err)
+		return s.firstErr.fail(doing, err)
 	}
 }
 
@@ -224,7 +226,7 @@ func (s *Store) update(doing string, change func(kv.Tx) error) error {
 	s.counters.updateSteps.Add(1)
 	defer s.counters.updateSteps.Add(1)
 	if err := s.db.Update(change); err != nil {
-		return s.fail(doing, err)
+		return s.firstErr.fail(doing, err)
 	}
 	s.counters.add(Stats{Transactions: 1})
 	return nil
@@ -241,7 +243,7 @@ func (s *Store) Close(final *Checkpoint) error {
 	}
 	first := s.firstErr.get()
 	if err := s.release(); first == nil && err != nil {
-		first = s.fail("close", err)
+		first = s.firstErr.fail("close", err)
 	}
 	closed := fmt.Errorf("%w: %s", ErrClosed, s.dir)
 	s.firstErr.err.Store(&closed)

@@ -51,7 +51,7 @@ func (s *Store) ReadAgain() (*Restored, error) {
 	case errors.Is(err, ErrCorrupt), errors.Is(err, fs.ErrNotExist), vfs.TooManyFiles(err):
 		return nil, nil
 	}
-	return nil, s.fail("read the log again", err)
+	return nil, s.firstErr.fail("read the log again", err)
 }
 
 // releaseJournal gives up the copies that the journal could not read, when
@@ -66,7 +66,7 @@ func (s *Store) releaseJournal() error {
 		return err
 	}
 	if err := s.journal.Release(s.logDir()); err != nil {
-		return s.fail(doing, err)
+		return s.firstErr.fail(doing, err)
 	}
 	return nil
 }

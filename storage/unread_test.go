@@ -235,11 +235,11 @@ func TestReadErrorsAtAnyMomentOfAStartLoseNothing(t *testing.T) {
 
 func TestAnOutageDoesNotPassForAMissingNote(t *testing.T) {
 	w := &unreadWorld{world: opened1(t), t: t}
-	must(t, w.store.SaveSightings([]protocol.Sighting{{Store: 1}}))
+	must(t, w.store.Notes.SaveSightings([]protocol.Sighting{{Store: 1}}))
 	must(t, w.fs.SyncDir(testDir))
 	w.mustRestart()
 	w.disk.Fails = baddisk.Files("")
-	w.store.Sightings()
+	w.store.Notes.Sightings()
 	if err := w.commit(vote(1, 1)); !diskread.IsOutage(err) {
 		t.Errorf("the store continues: %v", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
@@ -73,8 +74,8 @@ func TestAServerThatDifferedFromAMajorityIsRebuilt(t *testing.T) {
 	s := serve(t, servers.Options{})
 	s.appendAll(1, 5)
 	s.Process(2).Kill()
-	marker := filepath.Join(s.DataDir(2), storage.DivergedName)
-	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), storage.IdentityName))) // as Store.MarkDiverged does
+	marker := filepath.Join(s.DataDir(2), datadir.DivergedFile)
+	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), storage.IdentityName))) // as Notes.MarkDiverged does
 	s.refusedToStart(2, cli.ExitCorrupt)
 	s.paxos("repair", "rebuild", s.DataDir(2), "--cluster", s.File(), "--yes")
 	if _, err := os.Stat(marker); err == nil {

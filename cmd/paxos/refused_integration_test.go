@@ -13,10 +13,10 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/core/control"
 	versions "paxos/internal/core/version"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // startWith starts a server that has stopped with another program.
@@ -131,7 +131,7 @@ func TestRolesOfRelease03AreRefusedUntilTheyAreUpgraded(t *testing.T) {
 
 // savedVersions returns the versions that the file features of a store remembers.
 func savedVersions(dir string) []versions.Number {
-	saved, err := os.ReadFile(filepath.Join(dir, storage.FeaturesName))
+	saved, err := os.ReadFile(filepath.Join(dir, datadir.Features))
 	if err != nil { // it is written in the background
 		return nil
 	}

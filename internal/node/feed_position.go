@@ -23,7 +23,7 @@ type feedPosition struct {
 func newFeedPosition(store *storage.Store, flush func(uint64) bool) feedPosition {
 	p := feedPosition{store: store, flush: flush}
 	if flush != nil {
-		p.saved, p.begun, p.lost = store.ReadOutput()
+		p.saved, p.begun, p.lost = store.Notes.Output()
 	}
 	return p
 }
@@ -39,7 +39,7 @@ func (p *feedPosition) begin(index uint64) error {
 func (p *feedPosition) write(index uint64) error {
 	p.begun = true
 	p.saved = index
-	return p.store.SaveOutput(index)
+	return p.store.Notes.SaveOutput(index)
 }
 
 // savePoint asks the feed to save its position, once it has delivered all that was gathered before.

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/lab/testutil/baddisk"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // printing is a learner whose store remembers its output.
@@ -125,7 +125,7 @@ func TestTheStoreGetsATrimOnlyAfterTheOutputHasPassedIt(t *testing.T) {
 		p.w.learn("a", "b", "c")
 		first := p.process.List().Front().First
 		p.w.until("the store has the trim", func() bool { return store.Learned() == p.process.Applied() })
-		if reached, _ := store.Output(); first == 0 || reached < first {
+		if reached, _, _ := store.Notes.Output(); first == 0 || reached < first {
 			t.Fatalf("the list begins at %d, and the output is known to have reached %d", first, reached)
 		}
 	}
@@ -183,7 +183,7 @@ func TestAnUnreadablePositionIsNoGap(t *testing.T) {
 	p.growAndTrim()
 	must(t, p.process.Stop())
 	p.crash()
-	p.unreadable = baddisk.Files(storage.OutputName)
+	p.unreadable = baddisk.Files(datadir.Output)
 	if p.run(Options{}); !diskread.IsBadBlock(p.err) || errors.Is(p.err, list.ErrTrimmed) {
 		t.Fatal(p.err)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -92,7 +93,7 @@ func TestAServerLeavesALeaderOfAnotherFounding(t *testing.T) {
 	id := w.founding()
 	at := slices.IndexFunc(w.hosts, func(h *manualHost) bool { return !h.process.Leads() })
 	h := w.hosts[at]
-	if err := h.process.loop.store.SaveFounding(protocol.FoundingVote{ID: id + 1}); err != nil {
+	if err := h.process.loop.store.Notes.SaveFounding(protocol.FoundingVote{ID: id + 1}); err != nil {
 		t.Fatal(err)
 	}
 	h.crash()
@@ -111,7 +112,7 @@ func TestADamagedFoundingIDIsLearnedAgainAndNotReplaced(t *testing.T) {
 		h.crash()
 	}
 	for _, h := range w.hosts[:2] {
-		must(t, vfs.Replace(h.fs, "store/"+storage.FoundingName, []byte("these bytes are not a note")))
+		must(t, vfs.Replace(h.fs, "store/"+datadir.Founding, []byte("these bytes are not a note")))
 		h.start()
 	}
 	w.pass(10 * time.Second)
@@ -128,7 +129,7 @@ type noFoundingFS struct {
 }
 
 func (f *noFoundingFS) Rename(from, to string) error {
-	if f.broken && filepath.Base(to) == storage.FoundingName {
+	if f.broken && filepath.Base(to) == datadir.Founding {
 		return syscall.EIO
 	}
 	return f.FS.Rename(from, to)

@@ -94,7 +94,7 @@ func (c *core) rereadLog() (finish func(), err error) {
 
 // rereadFounding is the repair.Reread for the founding id. The store reports an outage itself.
 func (c *core) rereadFounding() (finish func(), _ error) {
-	saved, damage := c.store.Founding()
+	saved, damage := c.store.Notes.Founding()
 	switch {
 	case diskread.IsBadBlock(damage), vfs.TooManyFiles(damage):
 		return nil, nil

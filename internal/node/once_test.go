@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/node/messages"
 	"paxos/protocol"
 	"paxos/storage"
@@ -43,7 +44,7 @@ func TestALearnerFailsUnlessALeaderConfirmsTheEndOfTheList(t *testing.T) {
 type unreadableOutput struct{ vfs.FS }
 
 func (u unreadableOutput) OpenRead(path string) (vfs.File, error) {
-	if filepath.Base(path) == storage.OutputName {
+	if filepath.Base(path) == datadir.Output {
 		return nil, syscall.ESTALE
 	}
 	return u.FS.OpenRead(path)

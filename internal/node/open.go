@@ -53,7 +53,7 @@ func open(o Options) (engine, error) {
 func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takesCalls bool) (*machine.Machine, error) {
 	o, watch := c.o, c.o.environment.watch
 	self := protocol.Sender{Peer: o.Self, Store: c.store.Identity().Store}
-	vote, unreadable := c.store.Founding()
+	vote, unreadable := c.store.Notes.Founding()
 	if diskread.IsOutage(unreadable) {
 		return nil, unreadable
 	}
@@ -89,8 +89,8 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	seed := o.environment.random()
 	p.Learner = learner.New(c.learnerConfig(self, p.Pins, seed), restored.Applied, nil)
 	if o.Self.Role != protocol.RoleLearner {
-		p.Features = features.NewTable(o.Self, version.Report{Runs: version.Latest, Machine: o.Images}, p.List, c.store.Features())
-		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Sightings())
+		p.Features = features.NewTable(o.Self, version.Report{Runs: version.Latest, Machine: o.Images}, p.List, c.store.Notes.Features())
+		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Notes.Sightings())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), restored.Acceptor())

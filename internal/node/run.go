@@ -69,9 +69,9 @@ func (l *loop) stop(cause error) error {
 		l.disk.Drain()
 		err = l.background.drain()
 	case errors.Is(err, ErrDiverged):
-		err = errors.Join(err, l.store.MarkDiverged())
+		err = errors.Join(err, l.store.Notes.MarkDiverged())
 	case errors.Is(err, storage.ErrOutdated):
-		err = errors.Join(err, l.store.MarkOutdated())
+		err = errors.Join(err, l.store.Notes.MarkOutdated())
 	}
 	l.disk.Close()
 	for _, c := range l.components {

@@ -87,7 +87,7 @@ func TestTheFirstTrimNeedsAReportOfEveryMember(t *testing.T) {
 		}
 		third := c.startServer(3)
 		for _, s := range servers {
-			until(t, "the report is saved", func() bool { return len(s.loop.store.Features()) == 3*5 })
+			until(t, "the report is saved", func() bool { return len(s.loop.store.Notes.Features()) == 3*5 })
 		}
 		must(t, third.Stop())
 		for i, s := range servers { // it counts with what it has reported, also after a restart of the others

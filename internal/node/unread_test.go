@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/lab/testutil/baddisk"
 	"paxos/protocol"
@@ -106,7 +107,7 @@ func TestAFoundingIDThatNoServerCouldReadReturns(t *testing.T) {
 	w.pass(time.Second)
 	var disks []*baddisk.FS
 	for _, h := range w.hosts {
-		disks = append(disks, h.restartWithout(storage.FoundingName))
+		disks = append(disks, h.restartWithout(datadir.Founding))
 	}
 	w.pass(5 * time.Second)
 	for _, disk := range disks {

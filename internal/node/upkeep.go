@@ -86,7 +86,7 @@ func (u *upkeep) saveSightings() {
 	if list == nil {
 		return
 	}
-	err := u.store.SaveSightings(*list)
+	err := u.store.Notes.SaveSightings(*list)
 	if err != nil {
 		u.sightings.CompareAndSwap(nil, list) // for the next flush, unless there are newer ones
 		if !u.saveFailed {

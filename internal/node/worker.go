@@ -137,9 +137,9 @@ func (w *worker) work(j job) bool {
 	case j.repair != nil:
 		err = j.repair.Run()
 	case j.features != nil:
-		res.unsaved = w.store.SaveFeatures(j.features)
+		res.unsaved = w.store.Notes.SaveFeatures(j.features)
 	case j.founding != nil:
-		res.unsaved = w.store.SaveFounding(*j.founding)
+		res.unsaved = w.store.Notes.SaveFounding(*j.founding)
 	case j.read != nil:
 		// A chunk that was dropped or is damaged is not compared. The store reports its errors itself.
 		if compared, err := j.read.Run(w.store); err == nil {

@@ -320,7 +320,7 @@ func TestTheListOfANewClusterNeverComesFromAWitness(t *testing.T) {
 		var b storage.Batch
 		b.Add(&protocol.Voted{Vote: vote(1, c.applied+1)})
 		must(t, store.Commit(&b))
-		must(t, store.SaveFounding(protocol.FoundingVote{ID: oldFounding}))
+		must(t, store.Notes.SaveFounding(protocol.FoundingVote{ID: oldFounding}))
 		must(t, store.Close(nil))
 
 		var p Plan

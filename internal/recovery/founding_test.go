@@ -17,6 +17,7 @@ import (
 
 	"paxos/engine"
 	"paxos/inspect"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
@@ -34,7 +35,7 @@ func storeOfFounding(t *testing.T, id protocol.NodeID, founding protocol.Foundin
 	makeStoreOf(t, dir, id, 5, valueOf, bindings)
 	s, _, err := open(dir, identity(id), false)
 	must(t, err)
-	must(t, s.SaveFounding(protocol.FoundingVote{ID: founding}))
+	must(t, s.Notes.SaveFounding(protocol.FoundingVote{ID: founding}))
 	must(t, s.Close(nil))
 	return dir
 }
@@ -77,7 +78,7 @@ func TestANodeThatIsRebuiltWithoutAFoundingIDGetsTheListFromItsPeers(t *testing.
 	}
 	foreign := t.TempDir()
 	must(t, found(foreign, 20).Stop())
-	must(t, os.RemoveAll(filepath.Join(foreign, storage.FoundingName))) // as an earlier release leaves it
+	must(t, os.RemoveAll(filepath.Join(foreign, datadir.Founding))) // as an earlier release leaves it
 	first := found(t.TempDir(), 3)
 
 	dir := reissueAsSecond(t, foreign)

@@ -87,7 +87,7 @@ func makeStoreOf(t testing.TB, dir string, id protocol.NodeID, applied protocol.
 		b.Add(&protocol.Voted{Vote: v})
 		must(t, s.Commit(&b))
 	}
-	must(t, s.SaveFounding(protocol.FoundingVote{ID: oldFounding}))
+	must(t, s.Notes.SaveFounding(protocol.FoundingVote{ID: oldFounding}))
 	made := s.Identity()
 	must(t, s.Close(nil))
 	return made

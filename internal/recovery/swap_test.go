@@ -234,7 +234,7 @@ func TestWhoFinishesARepairLearnsWhatItLoses(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12)
 	must(t, os.WriteFile(filepath.Join(dir, "notes"), nil, 0o644))
-	must(t, os.WriteFile(filepath.Join(dir, storage.ScrubName), nil, 0o644)) // belongs to the store
+	must(t, os.WriteFile(filepath.Join(dir, datadir.Scrub), nil, 0o644)) // belongs to the store
 	f := take(t, dir)
 	said := &Plan{Title: "a new cluster", Lost: []string{"all that counts"}, Then: []string{"weep"}, Loud: true, Word: "second"}
 	must(t, f.planInstall(said))

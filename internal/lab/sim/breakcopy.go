@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -61,13 +62,13 @@ func (w *world) allSawMore(h *host, snapshot *disk) bool {
 		if !untroubled(x) || x.lacksStore() {
 			return false
 		}
-		w.changeFile(x.disk, filepath.Join(dataDir, storage.SightingsName), func(vfs.File) error { return nil })
+		w.changeFile(x.disk, filepath.Join(dataDir, datadir.Sightings), func(vfs.File) error { return nil })
 		w.must(x.disk.mem.SyncDir(dataDir))
 		s, _, err := x.openCopy(x.disk)
 		if err != nil {
 			return false
 		}
-		sightings := s.Sightings()
+		sightings := s.Notes.Sightings()
 		w.must(s.Close(nil))
 		if !slices.ContainsFunc(sightings, later) {
 			return false

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paxos/internal/folder/datadir"
 	"paxos/storage"
 	"paxos/wal"
 )
@@ -63,7 +64,7 @@ const boundPath = logDir + "/" + wal.NoteName
 
 // notePaths are the small files without which a store still opens.
 var notePaths = []string{
-	boundPath, dataDir + "/" + storage.SightingsName, dataDir + "/" + storage.FeaturesName, dataDir + "/" + storage.ScrubName,
+	boundPath, dataDir + "/" + datadir.Sightings, dataDir + "/" + datadir.Features, dataDir + "/" + datadir.Scrub,
 }
 
 // damageNote is damageLog for one of the notePaths.

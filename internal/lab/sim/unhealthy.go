@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/fault"
 	"paxos/internal/transport"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // With features.watched, servers stay up although they hang or have a wrong state. They must notice that by themselves.
@@ -236,7 +236,7 @@ func (c *health) comparedAt(length uint64) {
 
 // forgive does what an operator does if only a checksum was wrong: delete the mark, and start again.
 func (h *host) forgive() {
-	_ = h.disk.mem.Remove(filepath.Join(dataDir, storage.DivergedName)) // a failing disk may not have it
+	_ = h.disk.mem.Remove(filepath.Join(dataDir, datadir.DivergedFile)) // a failing disk may not have it
 	if err := h.disk.mem.SyncDir(dataDir); err != nil {
 		h.w.fail("store", "cannot sync the folder of %v: %v", h, err)
 	}

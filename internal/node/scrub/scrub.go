@@ -64,7 +64,7 @@ const (
 
 // New returns a Scrubber that continues where the store's last one stopped.
 func New(cfg Config) *Scrubber {
-	progress := cfg.Store.Scrub()
+	progress := cfg.Store.Notes.Scrub()
 	s := &Scrubber{cfg: cfg, progress: progress, saved: progress, earlierRepairs: progress.Repairs, savedAt: cfg.Now(), hurry: make(chan struct{}, 1)}
 	s.ended.Store(progress.Ended)
 	return s
@@ -234,7 +234,7 @@ func (s *Scrubber) Save() {
 		return
 	}
 	s.savedAt = s.cfg.Now()
-	if err := s.cfg.Store.SaveScrub(s.progress); err != nil { // a full disk must not stop a process that only reads
+	if err := s.cfg.Store.Notes.SaveScrub(s.progress); err != nil { // a full disk must not stop a process that only reads
 		s.cfg.Log.Warn("cannot save the progress of the scrubber", "error", err)
 		return
 	}
