@@ -88,13 +88,13 @@ func (b *background) offer() {
 			b.worker.jobs <- job{founding: vote}
 			return
 		}
-		if chunks, pieces := b.machine.CatchUp.TakeChunks(); len(chunks)+len(pieces) > 0 {
+		if chunks, pieces := b.machine.TakeChunks(); len(chunks)+len(pieces) > 0 {
 			j := job{transfer: b.machine.CatchUp.Transfer(), hurried: b.intake.hurries(b.now(), chunks)}
 			j.fetched = b.worker.receiver.Check(chunks, pieces, b.worker.encoder(j.hurried))
 			b.worker.jobs <- j
 			return
 		}
-		if copies := b.machine.CatchUp.TakeCopies(); len(copies) > 0 {
+		if copies := b.machine.TakeCopies(); len(copies) > 0 {
 			b.worker.jobs <- job{transfer: b.machine.CatchUp.Transfer(), copies: copies}
 			return
 		}
@@ -175,7 +175,7 @@ func (b *background) beginCheckpoint() {
 
 // write passes a checkpoint to the worker, unless it would drop entries that could not be output.
 func (b *background) write(j job) {
-	trimmed := b.machine.Retention.FirstKept()
+	trimmed := b.machine.FirstKept()
 	if j.install { // a peer's list may begin anywhere
 		trimmed = b.machine.List.Length()
 	}
@@ -194,7 +194,7 @@ func (b *background) write(j job) {
 // meanwhile wait in the socket buffers, or are lost and retransmitted.
 func (b *background) waitForCheckpoint(ctx context.Context) error {
 	for b.checkpointing && b.machine.Checkpoints.Pending() >= 2*b.limits.Threshold {
-		if b.machine.Policy.Watch(b.now()) != health.DiskStalled {
+		if b.machine.WatchHealth(b.now()) != health.DiskStalled {
 			b.o.Probe.waitsForDisk()
 		}
 		if more, err := b.awaitWorker(ctx.Done()); !more || err != nil {
@@ -277,7 +277,7 @@ func (b *background) onWorkResult(res result) error {
 		b.pace.moved(now, res.moved, b.order.Rest(rank.Move, now.Sub(b.pace.began)))
 	case res.rejected != nil:
 		b.rejected(res.rejected)
-		b.machine.CatchUp.RejectTransfer(b.now(), res.transfer)
+		b.machine.RejectTransfer(b.now(), res.transfer)
 	case res.frozen == nil:
 	case res.install:
 		return b.installed(res.frozen)

@@ -177,7 +177,7 @@ func (q *calls) submitAfterBarrier(begin func(protocol.Time, *frontend.Call)) *f
 
 // transferLeadership asks the leader to hand over to a server, or to any other one if to is 0.
 func (q *calls) transferLeadership(to protocol.NodeID) {
-	q.mailbox.do(func(now protocol.Time) { q.machine.Policy.TransferLeadership(now, to) })
+	q.mailbox.do(func(now protocol.Time) { q.machine.TransferLeadership(now, to) })
 }
 
 // submit puts the request of a call into the mailbox, unless refused is a reason not to.

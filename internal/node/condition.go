@@ -41,7 +41,7 @@ func (f *Figures) Judge(maxStale time.Duration) (c Condition, allowed time.Durat
 // condition returns the Condition for a Status that is otherwise complete.
 func (c *core) condition(now protocol.Time, st Status) Condition {
 	f := Figures{Status: st, Role: c.o.Self.Role, LeaderHeard: c.leaderHeard(now)}
-	f.Condition = c.machine.Policy.Watch(now)
+	f.Condition = c.machine.WatchHealth(now)
 	condition, _ := f.Judge(health.MaxStale)
 	return condition
 }

@@ -171,7 +171,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 // refeed makes the feed continue from the whole list, after entries have arrived in another way than one by one.
 func (c *core) refeed() {
 	if c.feed != nil {
-		c.feed.restored(c.machine.List, c.machine.Retention.FirstKept())
+		c.feed.restored(c.machine.List, c.machine.FirstKept())
 	}
 }
 

@@ -81,7 +81,7 @@ type feeding struct {
 func (f feeding) start(protocol.Time) {
 	f.feed.turn = nil // the whole list includes the entries that the start has replayed
 	f.feed.bytes = 0
-	f.feed.awaited = f.machine.Retention.FirstKept()
+	f.feed.awaited = f.machine.FirstKept()
 	f.refeed()
 }
 

@@ -107,5 +107,5 @@ func (c *core) outputFirst(trimmed uint64) (written bool) {
 // outputBehind reports, after the feed was closed, whether a last checkpoint would drop entries that were not written.
 func (c *core) outputBehind() bool {
 	f := c.feed
-	return f != nil && (f.behind || f.position.broken && c.machine.Retention.FirstKept() > f.awaited)
+	return f != nil && (f.behind || f.position.broken && c.machine.FirstKept() > f.awaited)
 }

@@ -69,7 +69,7 @@ const printedLength, printedFirst = 40 * protocol.ChunkEntries, 39*protocol.Chun
 func (p *printing) growAndTrim() {
 	p.w.learn(numbered("w", printedLength-10)...)
 	leader := p.w.hosts[1].process.loop
-	leader.machine.Retention.Propose(leader.now(), &protocol.Retain{Before: printedFirst})
+	leader.machine.ProposeRetain(leader.now(), &protocol.Retain{Before: printedFirst})
 	p.w.pass(5 * time.Second)
 }
 
@@ -120,7 +120,7 @@ func TestALearnerThatHasSeenAnEmptyListMissesNoGap(t *testing.T) {
 func TestTheStoreGetsATrimOnlyAfterTheOutputHasPassedIt(t *testing.T) {
 	p := newPrinting(t, 10)
 	leader, store := p.w.hosts[1].process.loop, p.process.loop.store
-	leader.machine.Retention.Propose(leader.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 1}})
+	leader.machine.ProposeRetain(leader.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 1}})
 	for range 3 { // the first trim is in a checkpoint, the later ones are in the log
 		p.w.learn("a", "b", "c")
 		first := p.process.List().Front().First
@@ -140,7 +140,7 @@ func TestAFullLearnerDropsOnlyChunksThatItHasPrinted(t *testing.T) {
 		p.w.pass(2 * time.Second)
 		proposer := p.w.hosts[1]
 		leader := proposer.process.loop
-		leader.machine.Retention.Propose(leader.now(), &protocol.Retain{Before: values})
+		leader.machine.ProposeRetain(leader.now(), &protocol.Retain{Before: values})
 		p.w.pass(3 * time.Second)
 		proposer.crash() // so that the next run shows only its store
 		if p.process != nil {
@@ -159,7 +159,7 @@ func TestTheStoreKeepsWhatTheOutputHasLost(t *testing.T) {
 	p.w.pass(time.Second)
 	p.stuck = true
 	leader := p.w.hosts[1].process.loop
-	leader.machine.Retention.Propose(leader.now(), &protocol.Retain{Before: 5})
+	leader.machine.ProposeRetain(leader.now(), &protocol.Retain{Before: 5})
 	p.w.until("the learner has the trim", func() bool { return p.process.List().Front().First == 5 })
 	must(t, p.process.Stop())
 	p.crash()

@@ -28,7 +28,7 @@ func (q *inquiry[T]) get(patience time.Duration, ended <-chan struct{}, ask func
 	if first {
 		ask()
 	}
-	if left := patience - time.Since(askedAt); left > 0 { // see race.NoExpiredTimer
+	if left := patience - time.Since(askedAt); left > 0 { // see ensure.NoExpiredTimer
 		select {
 		case <-answered:
 		case <-ended:

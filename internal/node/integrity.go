@@ -83,7 +83,7 @@ func (c *core) rereadLog() (finish func(), err error) {
 		return nil, err
 	}
 	return func() {
-		if c.machine.Recovery.Regain(whole, c.machine.Output()) {
+		if c.machine.RegainVotes(whole) {
 			c.o.Log.Info("the log can be read again")
 		} else {
 			// Only a start undoes a binding. As a disk error, this makes a service manager restart the process, for which a majority may wait.
@@ -128,7 +128,7 @@ func (g *integrity) stop() { close(g.upkeep.stop) }
 // state returns the Integrity of the store. Only the event loop may call it.
 func (g *integrity) state(now protocol.Time) Integrity {
 	damage := g.damage.State()
-	i := Integrity{Recovering: g.machine.Recovery.Active(), Damaged: damage.Damaged}
+	i := Integrity{Recovering: g.machine.Recovering(), Damaged: damage.Damaged}
 	i.ScrubbedAt, i.Repairs = g.upkeep.scrubber.Progress()
 	if n := len(g.rebuilds); n > 0 {
 		i.Repairs += uint64(n)

@@ -63,7 +63,7 @@ func (c *core) observeLag(now protocol.Time) {
 		count = stats.Work{Done: uint64(m.List.Applied()), Total: uint64(c.decided())}
 	}
 	// The Condition decides whether that is too old, but takes too long to find in each turn.
-	stale := m.Policy.FreshAt() == 0 || now.Sub(m.Policy.FreshAt()) > health.MaxStale
+	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > health.MaxStale
 	c.lag.observe(now, stage, count, stale)
 }
 

@@ -14,10 +14,8 @@ import (
 	"paxos/internal/node/features"
 	"paxos/internal/node/founding"
 	"paxos/internal/node/frontend"
-	"paxos/internal/node/install"
 	"paxos/internal/node/links"
 	"paxos/internal/node/machine"
-	"paxos/internal/node/policy"
 	"paxos/internal/node/repair"
 	"paxos/internal/node/rollback"
 	"paxos/internal/sys/system"
@@ -70,7 +68,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		Fetcher:          fetch.NewFetcher(c.fetcherConfig()),
 		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),
 		Images:           o.Images,
-		OwnImage:         func() install.Image { return intactImage(c.store, damage) },
+		OwnImage:         func() machine.Image { return intactImage(c.store, damage) },
 		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:            c.meter,
 		PolicyConfig:     c.policyConfig(),
@@ -104,7 +102,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	recovering := p.Acceptor != nil && p.Acceptor.Recovering()
 	if takesCalls || recovering { // a recovery needs a linearizable read
-		dependable := func() bool { return c.machine.Policy.Dependable() } // the machine does not exist yet
+		dependable := func() bool { return c.machine.Dependable() } // the machine does not exist yet
 		p.Frontend = frontend.New(frontend.Config{
 			Self: o.Self, SubmitBytes: c.sizes.Submit, WindowBytes: o.Budgets.Frontend, Seed: o.environment.random(), Nonce: o.environment.nonce,
 			Bindings: p.Pins, Dependable: dependable, Features: p.Features, ElectionMax: o.Timing.ElectionMax,
@@ -114,22 +112,22 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		p.LinkTable = &links.Table{Config: c.linksConfig(seed)}
 	}
 	if self.Role == protocol.RoleProposer {
-		p.PolicyConfig.Pings = &policy.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
+		p.PolicyConfig.Pings = &machine.PingGauge{Token: ^seed, BodyBytes: c.sizes.Body} // the learner's token is the seed
 	}
 	m := machine.New(p)
-	m.Recovery.NoteGaps(restored.Gaps)
-	m.Retention.NoteDropped(c.store.Images(), o.Images)
+	m.NoteGaps(restored.Gaps)
+	m.NoteDropped(c.store.Images(), o.Images)
 	return m, m.Replay(restored.Learned)
 }
 
 // intactImage returns the newest image of a store, or none if it is damaged.
-func intactImage(store *storage.Store, damage *repair.Queue) install.Image {
+func intactImage(store *storage.Store, damage *repair.Queue) machine.Image {
 	generation := store.Images().Newest.Generation
 	if damage.Has(storage.Part{Kind: storage.PartImage, Number: uint64(generation)}) {
-		return install.Image{}
+		return machine.Image{}
 	}
 	digests, _ := store.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
-	return install.Image{Generation: generation, Digests: digests}
+	return machine.Image{Generation: generation, Digests: digests}
 }
 
 // restoreList returns the list as of the checkpoint. Machine.Replay adds the decisions after it.
@@ -185,9 +183,9 @@ func (c *core) linksConfig(life uint64) links.Config {
 	}
 }
 
-func (c *core) policyConfig() policy.Config {
+func (c *core) policyConfig() machine.PolicyConfig {
 	o, began := c.o, c.o.environment.date()
-	return policy.Config{
+	return machine.PolicyConfig{
 		Config:    health.Config{ID: o.Self.ID, Priority: o.Priority, HandOver: o.HandOver, ElectionMax: o.Timing.ElectionMax},
 		MachineAt: o.MachineAt,
 		Log:       o.Log,

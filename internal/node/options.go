@@ -8,7 +8,7 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/folder/datadir"
-	"paxos/internal/node/checkpoints"
+	"paxos/internal/node/space"
 	"paxos/internal/transport"
 	"paxos/list"
 	"paxos/protocol"
@@ -247,5 +247,5 @@ func (o *Options) checkpointThreshold() uint64 {
 	if o.Witness { // its votes wait for the other voters' checkpoints, too
 		votes, open = votes/2, open/2
 	}
-	return uint64(max(min(wanted, votes, open*checkpoints.InstanceCost, 2*b.Cache), 1))
+	return uint64(max(min(wanted, votes, open*space.InstanceCost, 2*b.Cache), 1))
 }

@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"paxos/internal/node/checkpoints"
 	"paxos/internal/node/frontend"
+	"paxos/internal/node/space"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -21,7 +21,7 @@ func (p *Process) Applied() protocol.Instance { return p.loop.machine.List.Appli
 
 // Stale is like Server.Stale.
 func (p *Process) Stale() time.Duration {
-	if at := p.loop.machine.Policy.FreshAt(); at != 0 {
+	if at := p.loop.machine.FreshAt(); at != 0 {
 		return p.loop.now().Sub(at)
 	}
 	return -1
@@ -74,7 +74,7 @@ func (p *Process) Sizes() []Bound {
 		Bound{"undelivered values", l.HeldBytes, held + maxBallots*p.loop.sizes.Value},
 		Bound{"recent decisions", l.CacheBytes, 2 * budgets.Cache},
 		// A turn may apply everything that was held before the loop waits for the checkpoint.
-		Bound{"applied since the checkpoint began", int(m.Checkpoints.Pending()), 2*int(p.loop.background.limits.Threshold) + 2*held + ahead*checkpoints.InstanceCost},
+		Bound{"applied since the checkpoint began", int(m.Checkpoints.Pending()), 2*int(p.loop.background.limits.Threshold) + 2*held + ahead*space.InstanceCost},
 		Bound{"sessions (count)", m.List.Sessions(), protocol.MaxSessions})
 	if m.Proposer != nil {
 		s := m.Proposer.Stats()

@@ -19,7 +19,7 @@ type published struct {
 	stranded atomic.Bool           // space.Limiter.Stranded
 	gone     atomic.Bool           // removed from the cluster
 	witness  bool                  // this server has no list; never changes
-	step     atomic.Int64          // policy.Policy.FreshAt
+	step     atomic.Int64          // Machine.FreshAt
 
 	founding atomic.Uint64 // Machine.Founding
 	bindings atomic.Pointer[[]protocol.StoreBinding]
@@ -67,7 +67,7 @@ func (s *published) publish(m *machine.Machine) {
 	s.publishFounding(m)
 	s.full.Store(fullError(m))
 	s.stranded.Store(m.Space.Stranded())
-	defer s.step.Store(int64(m.Policy.FreshAt())) // after the view, or a reader could take an old list for a fresh one
+	defer s.step.Store(int64(m.FreshAt())) // after the view, or a reader could take an old list for a fresh one
 	if m.MembersChanged() || s.view.Load() == nil {
 		s.gone.Store(m.Removed())
 	}
@@ -108,7 +108,7 @@ func fullError(m *machine.Machine) *error {
 		return nil
 	}
 	var names []string
-	for _, x := range m.Space.LowDisks() {
+	for _, x := range m.LowDisks() {
 		names = append(names, fmt.Sprintf("server %s (%s)", x.ID, x.Address))
 	}
 	return new(fmt.Errorf("%w on %s", ErrFull, cmp.Or(strings.Join(names, " and "), "another server, which the leader's status names (paxos status; Engine.Status)")))

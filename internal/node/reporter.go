@@ -60,7 +60,7 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 	r.logOversizedPolicy()
 	r.logRefused()
 	r.observeLag(now)
-	if recovering := r.machine.Recovery.Active(); recovering != r.recovering {
+	if recovering := r.machine.Recovering(); recovering != r.recovering {
 		r.recovering = recovering
 		r.logIntegrity(now)
 	}
@@ -141,7 +141,7 @@ func (r *reporter) logCatchUp(now protocol.Time) {
 
 // logStall logs when the disk or the state machine stalls, and when it moves again.
 func (r *reporter) logStall(now protocol.Time) {
-	found := r.machine.Policy.Watch(now)
+	found := r.machine.WatchHealth(now)
 	stalled := found != ConditionOK
 	switch {
 	case stalled == r.stalled:

@@ -130,7 +130,7 @@ func trimmedRoles(t *testing.T) (w *manualCluster, early *manualHost, values []s
 	early.process = nil
 	w.client(2, values[10:])
 	w.until("all values are decided", func() bool { return acceptor.process.List().Length() == uint64(len(values)) })
-	proposer.process.loop.machine.Retention.Propose(proposer.process.loop.now(), &protocol.Retain{Before: uint64(first)})
+	proposer.process.loop.machine.ProposeRetain(proposer.process.loop.now(), &protocol.Retain{Before: uint64(first)})
 	w.until("the chunks are dropped", func() bool { return acceptor.process.Images().Kept > 0 })
 	return w, early, values, first
 }
@@ -215,7 +215,7 @@ func TestANewLearnerPrintsNoValueThatAPolicyHasTrimmed(t *testing.T) {
 	w := newManualCluster(t, 1, 1)
 	acceptor, proposer := w.host(protocol.RoleAcceptor, 1).start(), w.host(protocol.RoleProposer, 1).start()
 	w.until("the proposer leads", proposer.process.Leads)
-	proposer.process.loop.machine.Retention.Propose(proposer.process.loop.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 3}})
+	proposer.process.loop.machine.ProposeRetain(proposer.process.loop.now(), &protocol.Retain{Epoch: 1, Policy: &protocol.Retention{MaxEntries: 3}})
 	w.pass(time.Second)
 	w.client(1, numbered("v", 20))
 	w.until("all values are decided", func() bool { return acceptor.process.List().Length() == 20 })

@@ -60,7 +60,7 @@ func (s *serverRole) start(now protocol.Time) { s.periodic.restart(now) }
 
 func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 	if s.periodic.due(now) {
-		only := s.machine.Copies.OnlyCopy(now)
+		only := s.machine.OnlyCopy(now)
 		if only && !s.onlyCopy {
 			s.o.Log.Warn("this disk may have the only copy of older data", "remedy", "keep it, and start or replace the other full server")
 		}
@@ -75,7 +75,7 @@ func (s *serverRole) endTurn(_ context.Context, now protocol.Time) error {
 		s.sleeper.EndTurn(s.activity())
 	}
 	if s.host.Asleep() { // no turn may follow, so pending work must be timed from this one
-		s.machine.Policy.Watch(now)
+		s.machine.WatchHealth(now)
 	}
 	if s.host.Asleep() && s.machine.Rest() {
 		s.background.turnNow = true
@@ -89,7 +89,7 @@ func (s *serverRole) activity() transport.Activity {
 	activity := s.machine.Activity(s.host.Absent)
 	unfinished := s.machine.RecordDeadline() != 0 || s.background.untidy() // their deadlines would never come during a sleep
 	switch {
-	case s.integrity.repairer.Busy(), s.machine.Policy.Waits(s.now()), unfinished && !s.machine.Leading():
+	case s.integrity.repairer.Busy(), s.machine.HandOverWaits(s.now()), unfinished && !s.machine.Leading():
 		return transport.Busy
 	case activity == transport.Settled && (unfinished || s.background.pace.backlog > 0):
 		return transport.Idle // only the leader can keep the group awake; a busy follower would time out

@@ -62,7 +62,7 @@ func (l *loop) stop(cause error) error {
 	err := cause
 	switch {
 	case err == nil:
-		if l.machine.Policy.HandOver(l.now(), health.Stopping, 0) {
+		if l.machine.HandOver(l.now(), health.Stopping, 0) {
 			l.out.Send(l.machine.Output().Now)
 		}
 		l.o.environment.scheduler.beforeWait(l.disk.CommitAll)

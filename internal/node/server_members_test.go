@@ -62,7 +62,7 @@ func TestATransferThatWasUndoneUnseenIsNotRepeated(t *testing.T) {
 	must(t, one.Transfer(ctx, 1))
 	appendTo(t, three, "it follows server 1")
 	until(t, "it knows that server 2 can lead", func() bool {
-		obstacle, err := ask(ctx, three, func(now protocol.Time) error { return three.loop.machine.Policy.CheckSuccessor(now, 2) })
+		obstacle, err := ask(ctx, three, func(now protocol.Time) error { return three.loop.machine.CheckSuccessor(now, 2) })
 		return obstacle == nil && err == nil
 	})
 

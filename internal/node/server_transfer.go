@@ -12,7 +12,6 @@ import (
 	"paxos/internal/node/frontend"
 	"paxos/internal/node/links"
 	"paxos/internal/node/machine"
-	"paxos/internal/node/policy"
 	"paxos/protocol"
 )
 
@@ -103,7 +102,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 	}
 	// The leader checks the successor, too, but gives no reason.
 	t.obstacle = leastObstacle(now, m, successors)
-	if !errors.Is(t.obstacle, policy.ErrSilent) {
+	if !errors.Is(t.obstacle, machine.ErrSilent) {
 		t.heardAt = time.Now()
 	}
 	switch {
@@ -119,7 +118,7 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 		}
 		t.sentAt = time.Now()
 		t.attempt.Send()
-		m.Policy.TransferLeadership(now, t.to)
+		m.TransferLeadership(now, t.to)
 	}
 	return nil
 }
@@ -127,11 +126,11 @@ func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 // leastObstacle returns why none of the successors can lead, or nil. It names one that answers, if there is any.
 func leastObstacle(now protocol.Time, m *machine.Machine, successors []Member) (least error) {
 	for _, x := range successors {
-		err := m.Policy.CheckSuccessor(now, x.ID)
+		err := m.CheckSuccessor(now, x.ID)
 		if err == nil {
 			return nil
 		}
-		if least == nil || errors.Is(least, policy.ErrSilent) {
+		if least == nil || errors.Is(least, machine.ErrSilent) {
 			least = fmt.Errorf("server %d %w", x.ID, err)
 		}
 	}

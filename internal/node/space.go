@@ -12,7 +12,7 @@ import (
 type spaceWatch struct {
 	passive
 	*core
-	space
+	freeSpace
 	checkAt protocol.Time // the next turn from then on checks the space
 	wakeAt  protocol.Time // when an idle process does; 0: there is no reserve
 }
@@ -25,13 +25,13 @@ const (
 	fillRate = 1 << 30
 )
 
-func newSpaceWatch(c *core) *spaceWatch { return &spaceWatch{core: c, space: space{free: -1}} }
+func newSpaceWatch(c *core) *spaceWatch { return &spaceWatch{core: c, freeSpace: freeSpace{free: -1}} }
 
 func (w *spaceWatch) receive(now protocol.Time) {
 	if w.o.ReserveBytes == 0 || w.o.Self.Role == protocol.RoleProposer || w.o.observes { // these two store no values
 		return
 	}
-	if now >= w.checkAt || w.machine.Policy.WantsRoom() || w.machine.CatchUp.Active() { // a transfer is faster than any client
+	if now >= w.checkAt || w.machine.WantsRoom() || w.machine.CatchUp.Active() { // a transfer is faster than any client
 		w.check(now)
 	}
 	if w.low { // only commands would use the spare files up, and this process stores none
@@ -57,18 +57,18 @@ func (w *spaceWatch) check(now protocol.Time) {
 	if err != nil {
 		reserve.Percent = 0
 	}
-	before := w.space
+	before := w.freeSpace
 	w.measured(free, size, reserve)
 	w.checkAt = now.Add(w.lasts())
-	w.machine.Policy.SetRoom(w.enough())
-	w.machine.Space.Set(free, w.low)
+	w.machine.SetRoom(w.enough())
+	w.machine.SetSpace(free, w.low)
 	w.logChange(before)
 }
 
 // freeSpaceRemedy is the advice for a list that fills its disks.
 const freeSpaceRemedy = "drop old values with paxos trim or paxos retention, or free space"
 
-func (w *spaceWatch) logChange(before space) {
+func (w *spaceWatch) logChange(before freeSpace) {
 	fields := []any{"dir", w.o.DataDir, "bytes", w.free, "reserve", w.reserve}
 	remedy := freeSpaceRemedy
 	switch {
@@ -87,8 +87,8 @@ func (w *spaceWatch) logChange(before space) {
 	}
 }
 
-// space is what follows from the measurements of a disk. Sizes are in bytes.
-type space struct {
+// freeSpace is what follows from the measurements of a disk. Sizes are in bytes.
+type freeSpace struct {
 	free    int64 // -1: unknown
 	reserve int64 // on this volume
 	low     bool  // the process is below its reserve
@@ -103,7 +103,7 @@ const (
 
 // measured records the free space on a volume of a size. Both states end
 // with more space than they begin, so that they do not change all the time.
-func (s *space) measured(free, size int64, reserve rebuilds.Reserve) {
+func (s *freeSpace) measured(free, size int64, reserve rebuilds.Reserve) {
 	s.free = free
 	s.reserve = reserve.Of(size)
 	s.low = free < s.reserve || s.low && !s.enough()
@@ -114,10 +114,10 @@ func (s *space) measured(free, size int64, reserve rebuilds.Reserve) {
 	s.scarce = free-s.reserve < margin
 }
 
-func (s *space) enough() bool { return s.free >= rebuilds.Enough(s.reserve) }
+func (s *freeSpace) enough() bool { return s.free >= rebuilds.Enough(s.reserve) }
 
 // lasts returns how long the space above the reserve lasts at least. The reserve itself must remain for the trim.
-func (s *space) lasts() time.Duration {
+func (s *freeSpace) lasts() time.Duration {
 	above := min(max(s.free-s.reserve, 0), fillRate)
 	return max(spaceEvery*time.Duration(above)/fillRate, minSpaceEvery)
 }

@@ -31,7 +31,7 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 		{"small, with a fixed reserve", 200 * mib, 190 * mib, 0, true, true},
 	} {
 		for before, want := range map[bool]bool{false: c.low, true: c.lowAfter} {
-			s := space{low: before}
+			s := freeSpace{low: before}
 			if s.measured(c.free, c.size, rebuilds.Reserve{Bytes: 256 * mib, Percent: c.percent}); s.low != want {
 				t.Errorf("%s, low before: %v; low: %v, want %v", c.name, before, s.low, want)
 			}
@@ -42,7 +42,7 @@ func TestTheReserveFitsTheVolume(t *testing.T) {
 func TestTheSpaceIsCheckedBeforeTheReserveCanBeReached(t *testing.T) {
 	const reserve = rebuilds.TrimBytes
 	for free, want := range map[int64]time.Duration{1 << 50: spaceEvery, reserve + fillRate/4: spaceEvery / 4, reserve + 1: minSpaceEvery, 0: minSpaceEvery} {
-		if got := (&space{free: free, reserve: reserve}).lasts(); got != want {
+		if got := (&freeSpace{free: free, reserve: reserve}).lasts(); got != want {
 			t.Errorf("%d bytes free: next check after %v, want %v", free, got, want)
 		}
 	}
@@ -59,7 +59,7 @@ func TestADiskThatFillsIsReportedEarlyAndOnce(t *testing.T) {
 		{39, "nearly full.*below_reserve=true.*paxos trim or paxos retention"}, {41, "^$"}, {900, "room again.*below_reserve=false"}, {239, "filling up"},
 	} {
 		log.Reset()
-		before := w.space
+		before := w.freeSpace
 		w.measured(step.free, 1000, rebuilds.Reserve{Bytes: 40})
 		if w.logChange(before); !regexp.MustCompile(step.want).MatchString(log.String()) {
 			t.Errorf("%d of 1000 bytes free: logged %q, want %s", step.free, log.String(), step.want)

@@ -29,7 +29,7 @@ func (c *core) status(now protocol.Time) Status {
 		Waiting:   m.Waiting(),
 		Full:      m.Space.Full(),
 		Low:       m.Space.Low(),
-		OnlyCopy:  m.Copies.OnlyCopy(now),
+		OnlyCopy:  m.OnlyCopy(now),
 		Stale:     -1,
 		Uptime:    now.Sub(0),
 		Integrity: c.integrity.state(now),
@@ -40,7 +40,7 @@ func (c *core) status(now protocol.Time) Status {
 	if !c.o.proposes() { // it knows the leader only from heartbeats
 		st.Leader = c.meter.Leader.Proposer
 	}
-	if at := m.Policy.FreshAt(); at != 0 {
+	if at := m.FreshAt(); at != 0 {
 		st.Stale = now.Sub(at)
 	}
 	if st.Leads && c.o.Self.Role == protocol.RoleProposer {

@@ -29,12 +29,12 @@ type tidyInput struct {
 }
 
 func (b *background) tidyInput() tidyInput {
-	return tidyInput{applied: b.machine.List.Applied(), kept: b.store.Images().Kept, sweeps: b.machine.Retention.Sweeps()}
+	return tidyInput{applied: b.machine.List.Applied(), kept: b.store.Images().Kept, sweeps: b.machine.Sweeps()}
 }
 
 // untidy reports whether a bounded list has work left even if nothing is appended. That needs a clock that runs.
 func (b *background) untidy() bool {
-	if !b.machine.Retention.Tidies() {
+	if !b.machine.Tidies() {
 		return false
 	}
 	view, now := b.machine.List.View(), b.tidyInput()
@@ -49,7 +49,7 @@ const tidyEvery = time.Second
 
 // nextTidy returns when the next step is due, or 0 if there is none or the worker is busy.
 func (b *background) nextTidy() protocol.Time {
-	if !b.machine.Retention.Tidies() || b.tidying.running || b.checkpointing || b.worker.waits() {
+	if !b.machine.Tidies() || b.tidying.running || b.checkpointing || b.worker.waits() {
 		return 0
 	}
 	return max(b.tidying.at, 1)
@@ -62,7 +62,7 @@ func (b *background) offerTidy() bool {
 		return false
 	}
 	if m.List.Front().Floor > b.store.Images().Kept { // only a checkpoint lets the chunks go
-		m.Checkpoints.Request()
+		m.RequestCheckpoint()
 	}
 	b.store.LimitLog(logLimit(m.List.Front().Policy))
 	b.tidying.running, b.tidying.last = true, true
@@ -86,7 +86,7 @@ func logLimit(p protocol.Retention) int64 {
 
 // sweepStep returns the Sweeper's next step, or nil if this process leaves that to others.
 func (b *background) sweepStep(exact bool) *sweep.Step {
-	if !b.machine.Retention.Sweeps() {
+	if !b.machine.Sweeps() {
 		return nil
 	}
 	return &sweep.Step{Now: b.now(), View: b.machine.List.View(), Source: b.store, Exact: exact}
@@ -95,7 +95,7 @@ func (b *background) sweepStep(exact bool) *sweep.Step {
 // tidied handles what a job has found.
 func (b *background) tidied(res result) {
 	if res.retain != nil {
-		b.machine.Retention.Propose(b.now(), res.retain)
+		b.machine.ProposeRetain(b.now(), res.retain)
 		b.turnNow = true
 	}
 	if res.tidy {

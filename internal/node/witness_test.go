@@ -33,7 +33,7 @@ func TestALeaderReportsThatItHasTheOnlyCopy(t *testing.T) {
 		leader, other = leaders(servers)
 		return leader != nil
 	})
-	onlyCopy := func() bool { return leader.process.loop.machine.Copies.OnlyCopy(leader.process.loop.now()) }
+	onlyCopy := func() bool { return leader.process.loop.machine.OnlyCopy(leader.process.loop.now()) }
 	w.pass(2 * witness.OnlyCopyAfter)
 	if onlyCopy() {
 		t.Error("reported while the other server is up to date")

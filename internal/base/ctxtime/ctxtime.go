@@ -9,7 +9,7 @@ import (
 // It returns nil if d has passed first.
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
-		return context.Cause(ctx) // see race.NoExpiredTimer
+		return context.Cause(ctx) // see ensure.NoExpiredTimer
 	}
 	select {
 	case <-time.After(d):

@@ -37,8 +37,7 @@ var deterministic = []string{
 	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/transport/sleep",
 	"internal/node/machine", "internal/node/cores", "internal/node/founding", "internal/node/gate",
 	"internal/node/compare", "internal/node/links", "internal/node/rollback",
-	"internal/node/checkpoints", "internal/node/retention", "internal/node/lostvotes", "internal/node/install",
-	"internal/node/space", "internal/node/witness", "internal/node/policy",
+	"internal/node/space", "internal/node/witness",
 }
 
 // outsideWorld are the packages of the standard library that these must not import.

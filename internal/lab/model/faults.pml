@@ -1,6 +1,6 @@
 /* The faults of paxos.pml, and the recovery from them. */
 
-/* ---- Lost votes: storage/salvage.go, internal/node/lostvotes/recovery.go, proposer/reads.go ---- */
+/* ---- Lost votes: storage/salvage.go, internal/node/machine/recovery.go, proposer/reads.go ---- */
 
 /* The bound is the lowest that storage/bound.go allows. With a higher one, the acceptor only refuses more. */
 inline salvage() {

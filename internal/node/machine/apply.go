@@ -40,7 +40,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 		return
 	}
 	if m.effects.Retained {
-		m.Retention.Retained()
+		m.retained()
 	}
 	m.Comparer.ReportChunks(&m.out)
 	m.Meter.Applied(now, d.Instance, m.List.Length()-before)
@@ -60,7 +60,7 @@ func (m *Machine) apply(now protocol.Time, d protocol.Decision) {
 	if m.Acceptor != nil {
 		m.Acceptor.Learned(d.Instance) // it keeps its vote until a checkpoint is durable (rule 7)
 		if m.Witness != nil {
-			m.Witness.Applied(d.Instance)
+			m.witnessApplied(d.Instance)
 		} else {
 			m.decided = append(m.decided, d)
 		}

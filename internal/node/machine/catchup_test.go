@@ -122,7 +122,7 @@ func fetchAll(t *testing.T, m *Machine, d checkpointPeer) (*Frozen, protocol.Tim
 	for range 2000 {
 		now += 1e6
 		sends := turn(m, now)
-		m.CatchUp.TakeChunks()
+		m.TakeChunks()
 		if f := m.TakeInstall(now, storage.Position{}); f != nil {
 			return f, now
 		}
@@ -184,7 +184,7 @@ func fetchFor(m *Machine, d checkpointPeer) {
 		for _, s := range turn(m, now) {
 			d.answer(m, now, s)
 		}
-		m.CatchUp.TakeChunks()
+		m.TakeChunks()
 	}
 }
 
@@ -240,10 +240,10 @@ func TestATransferFromASilentPeerIsFollowedByAnotherOne(t *testing.T) {
 func TestARejectionEndsOnlyItsOwnTransfer(t *testing.T) {
 	m := newTestMachine(t)
 	_, now := fetchAll(t, m, newDonor(20, 10))
-	if m.CatchUp.RejectTransfer(now, m.CatchUp.Transfer()-1); !m.CatchUp.Active() {
+	if m.RejectTransfer(now, m.CatchUp.Transfer()-1); !m.CatchUp.Active() {
 		t.Error("the rejection of an earlier transfer has ended this one")
 	}
-	if m.CatchUp.RejectTransfer(now, m.CatchUp.Transfer()); m.CatchUp.Active() {
+	if m.RejectTransfer(now, m.CatchUp.Transfer()); m.CatchUp.Active() {
 		t.Error("a rejected transfer continues")
 	}
 }

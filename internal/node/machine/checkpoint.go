@@ -25,13 +25,25 @@ type Limits struct {
 	Open      int    // instances above its trim point
 }
 
+// RequestCheckpoint makes a checkpoint due, unless the last one has everything that is applied.
+func (m *Machine) RequestCheckpoint() { m.Checkpoints.Request(m.List.Applied()) }
+
+// prepareFor requests a checkpoint if a peer asks for a chunk that this process has
+// only in memory. The peer then gets it when it asks again, even if the cluster is idle.
+func (m *Machine) prepareFor(f *protocol.Fetch) {
+	view := m.List.View()
+	if f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries {
+		m.RequestCheckpoint()
+	}
+}
+
 // CheckpointDue reports whether it is time for a checkpoint. If so, the caller must Freeze the machine.
 func (m *Machine) CheckpointDue(now protocol.Time, limits Limits) bool {
 	due := m.Checkpoints.ListDue(limits.Threshold)
 	wanted := m.wantsCheckpoint()
-	if m.Witness != nil { // its checkpoint waits for those of the others, less patiently if it is urgent
-		urgent := wanted || m.votesFull(limits) || m.Recovery.EndsAt(m.List.Applied())
-		due = m.Witness.Advance(now, due, urgent)
+	if m.Witness != nil {
+		urgent := wanted || m.votesFull(limits) || m.recoveryEndsAt(m.List.Applied())
+		due = m.witnessDue(now, due, urgent)
 		wanted = false
 	}
 	return due || wanted || m.Checkpoints.WriteDue(limits.Threshold)
@@ -53,13 +65,13 @@ func (m *Machine) Freeze(covers storage.Position) *Frozen {
 	m.Checkpoints.HeadTaken()
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), length: m.List.Length()}
 	f.Checkpoint.Applied = m.List.Applied()
-	f.Checkpoint.Recovered = m.Recovery.EndsAt(m.List.Applied())
+	f.Checkpoint.Recovered = m.recoveryEndsAt(m.List.Applied())
 	head := m.List.Head()
 	f.Checkpoint.Head = head.Bytes
 	f.Checkpoint.HeadTail = head.Tail
 	f.Checkpoint.HeadEntries = head.Entries
 	f.Checkpoint.ChunkCount = m.ChunkCount(f.length)
-	f.Checkpoint.Floor = m.Retention.Floor()
+	f.Checkpoint.Floor = m.floor()
 	f.Checkpoint.Decided = m.decided
 	m.decided = nil // the background goroutine owns the slice from here on
 	return f
@@ -81,7 +93,7 @@ func (m *Machine) Checkpointed(f *Frozen) {
 	// The list may have moved on since the freeze, but only the frozen state is durable.
 	applied := f.Checkpoint.Applied
 	m.Checkpoints.Durable(applied)
-	m.Retention.Checkpointed(&f.Checkpoint, f.length)
+	m.retention.obsolete.checkpointed(&f.Checkpoint, f.length)
 	m.List.Checkpointed(f.chunks())
 	f.Closed = nil // do not keep the values alive
 	f.Checkpoint.Decided = nil
@@ -91,21 +103,11 @@ func (m *Machine) Checkpointed(f *Frozen) {
 		m.dropBindings() // those of removed voters have waited for the trim point
 	}
 	if f.Checkpoint.Recovered {
-		m.Recovery.End()
+		m.endRecovery()
 	}
 	if m.Watch.Checkpointed != nil {
 		m.Watch.Checkpointed(applied)
 	}
-}
-
-// freezeWitness is Freeze for a witness. Without a new head, the checkpoint only shortens the log.
-func (m *Machine) freezeWitness(covers storage.Position) *Frozen {
-	head := m.Witness.Head()
-	f := &Frozen{Checkpoint: m.durableState(covers)}
-	f.Checkpoint.Applied = head.Applied
-	f.Checkpoint.Head = head.Bytes
-	f.Checkpoint.Recovered = m.Recovery.EndsAt(head.Applied)
-	return f
 }
 
 // wantsCheckpoint reports whether other processes depend on a checkpoint, although little was applied since the last one.
@@ -117,7 +119,7 @@ func (m *Machine) wantsCheckpoint() bool {
 	// majority of the new voters contain everything that the old voters decided.
 	members := m.List.Members()
 	settlesChange := members.Changing() && m.List.Applied()+1 >= members.From && m.Acceptor.TrimPoint()+1 < members.From
-	return settlesChange || m.Copies.WantsCheckpoint()
+	return settlesChange || m.copies.WantsCheckpoint(m.List.Applied(), m.TrimPoint())
 }
 
 // Rest releases memory that a sleeping server does not need. Values stay until they are in a
@@ -125,5 +127,5 @@ func (m *Machine) wantsCheckpoint() bool {
 func (m *Machine) Rest() (requested bool) {
 	m.Learner.DropCache()
 	m.Frontend.Rest()
-	return m.Checkpoints.Rest()
+	return m.Checkpoints.Rest(m.List.Applied())
 }

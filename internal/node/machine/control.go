@@ -24,14 +24,14 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		}
 		return true
 	case control.Probe:
-		if msg.Target == m.Self.Peer && m.Policy.Dependable() {
+		if msg.Target == m.Self.Peer && m.Dependable() {
 			m.out.SendTo(from, control.ProbeAnswer{}.Encode())
 		}
 		return true
 	case control.ProbeAnswer, control.ConditionAnswer:
 		return true
 	case control.SickLeader:
-		m.Policy.HearSick(now, from, msg)
+		m.hearSick(now, from, msg)
 		return true
 	case control.VoteToLeader:
 		if m.Acceptor != nil {
@@ -39,14 +39,16 @@ func (m *Machine) stepControl(now protocol.Time, sender protocol.Sender, msg con
 		}
 		return true
 	case control.Floor:
-		m.Space.HearFloor(now, sender, msg.Chunk)
+		if m.raisesFloor(msg.Chunk) && m.Space.TakesFloor(now, sender) {
+			m.dropBelow(msg.Chunk)
+		}
 		return true
 	case control.WitnessProbe:
-		abstains := m.Witness != nil && m.leaderHeard && m.Policy.FailsToVote()
-		return m.Recovery.LacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
+		abstains := m.Witness != nil && m.leaderHeard && m.failsToVote()
+		return m.lacksVotes() || abstains // otherwise the acceptor answers, even if it is not Dependable: this may be a real pre-vote
 	case control.CheckpointRequest:
 		if msg.Target == m.Self.Peer && m.Witness == nil && msg.Through > m.Checkpoints.Last() && msg.Through <= m.List.Applied() {
-			m.Checkpoints.Request()
+			m.RequestCheckpoint()
 		}
 	}
 	return false
@@ -61,6 +63,6 @@ func (m *Machine) AskFeatures(now protocol.Time) { m.Features.Ask(now, &m.out) }
 // mayReconfigure reports whether a process may change the members, which is how a new member
 // gets its vote. A member with a state machine needs the commands that a trim has dropped.
 func (m *Machine) mayReconfigure(from protocol.Peer) bool {
-	lacksCommands := m.Retention.Trims() && m.Features.MayHaveMachine(from)
+	lacksCommands := m.trims() && m.Features.MayHaveMachine(from)
 	return m.Features.Admits(from, &m.out) && !lacksCommands
 }

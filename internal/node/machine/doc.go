@@ -11,16 +11,22 @@
 // Freeze. The caller does it in the background, and reports the result with Checkpointed or Installed.
 //
 // A side protocol is an exchange between processes that decides no instance of the list, such as that of versions or
-// checksums. Packages founding, compare and links each have one, and package gate stands before all. Packages checkpoints,
-// retention, lostvotes, install, space, witness and policy each have one duty beside the cores. None of them knows the machine.
-// It calls them in the order of a turn, and the runtime asks most of them directly, through the fields of [Machine].
+// checksums. Packages founding, compare and links each have one, and package gate stands before all. None of them knows the machine.
+//
+// Packages space, witness and health, and the [Schedule], only decide: the machine passes them what it has observed,
+// and carries out the result. A duty that directs several cores is part of the machine.
 //
 // # Files
 //
 //   - state.go and machine.go: the parts, and a turn;
 //   - step.go and apply.go: the way of a message to the cores, and of a decision to the list;
 //   - side.go and control.go: the messages that concern the other parts;
-//   - checkpoint.go and install.go: own checkpoints, and those fetched from a peer (rule 7);
+//   - checkpoint.go and schedule.go: own checkpoints (rule 7); witness.go: those of a witness;
+//   - catchup*.go and install.go: checkpoints that are fetched from a peer;
+//   - retention*.go: what follows from trims and retention policies;
+//   - recovery.go: an acceptor that may have lost votes (rule 14);
+//   - space.go: a disk that is nearly full;
+//   - policy*.go: the health of this process, and hand-overs;
 //   - learned.go: records the decisions between two checkpoints;
 //   - restored.go: logs what a start has restored, and replaces a damaged log;
 //   - members.go: changes of the members (rule 13);

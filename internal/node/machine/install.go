@@ -12,13 +12,19 @@ import (
 // until all of its chunks have been taken. The machine continues meanwhile:
 // its promises and votes after this view are in the log behind covers.
 func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Frozen {
-	head, ok := m.CatchUp.TakeHead(now)
-	if !ok {
+	a := &m.CatchUp.attempt
+	head := a.head
+	if head.Bytes == nil || a.writing || !m.Fetcher.Done() || len(a.copies) > 0 {
 		return nil
 	}
+	if head.Applied <= m.List.Applied() { // caught up through the log meanwhile
+		m.endCatchUp(now)
+		return nil
+	}
+	a.writing = true
 	f := &Frozen{Checkpoint: m.durableState(covers), Closed: m.List.TakeEntries(), Image: head.Image, length: head.Length}
 	f.Checkpoint.Applied = head.Applied
-	f.Checkpoint.Recovered = m.Recovery.EndsAt(head.Applied)
+	f.Checkpoint.Recovered = m.recoveryEndsAt(head.Applied)
 	f.Checkpoint.Head = head.Bytes
 	f.Checkpoint.ChunkCount = m.ChunkCount(head.Length)
 	f.Checkpoint.Floor = head.Floor
@@ -27,7 +33,7 @@ func (m *Machine) TakeInstall(now protocol.Time, covers storage.Position) *Froze
 
 // Installed must be called when f, returned by TakeInstall, is durable.
 func (m *Machine) Installed(now protocol.Time, f *Frozen) error {
-	defer m.CatchUp.End(now)
+	defer m.endCatchUp(now)
 	m.applyAll(now) // delivered decisions must be applied before the list is replaced
 	applied := f.Checkpoint.Applied
 	if applied > m.List.Applied() { // otherwise the log has overtaken the checkpoint while it was written

@@ -6,16 +6,10 @@ import (
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
 	"paxos/internal/node/catchup"
-	"paxos/internal/node/checkpoints"
 	"paxos/internal/node/compare"
 	"paxos/internal/node/founding"
 	"paxos/internal/node/gate"
-	"paxos/internal/node/install"
 	"paxos/internal/node/links"
-	"paxos/internal/node/lostvotes"
-	"paxos/internal/node/policy"
-	"paxos/internal/node/retention"
-	"paxos/internal/node/space"
 	"paxos/internal/node/witness"
 	"paxos/internal/transport"
 	"paxos/protocol"
@@ -24,21 +18,12 @@ import (
 // New returns a machine that consists of the given parts, as they were restored from a checkpoint.
 func New(p Parts) *Machine {
 	m := &Machine{Parts: p}
-
-	// These constructors read no binding and no voter, and configure needs CatchUp and Links.
-	m.Checkpoints = checkpoints.NewSchedule(&m.Set)
-	m.Retention = retention.NewKeeper(&m.Set, m.Checkpoints, &m.out)
-	m.Recovery = lostvotes.New(lostvotes.Config{Cores: &m.Set, Checkpoints: m.Checkpoints, Frontend: p.Frontend, Progress: p.Progress})
-	m.CatchUp = install.New(install.Config{Cores: &m.Set, Retention: m.Retention, Fetcher: p.Fetcher, Out: &m.out, Images: p.Images, OwnImage: p.OwnImage})
-	m.Space = space.NewLimiter(space.Process{
-		Set: &m.Set, Frontend: p.Frontend, Checkpoints: m.Checkpoints, Retention: m.Retention, Recovery: m.Recovery, CatchUp: m.CatchUp, Out: &m.out,
-	})
+	m.Checkpoints.Durable(p.List.Applied())
 	if p.WitnessHead != nil {
-		m.Witness = witness.New(&m.Set, m.Checkpoints, p.WitnessHead)
+		m.Witness = witness.New(witness.Head{Applied: p.List.Applied(), Bytes: p.WitnessHead})
 	}
-	m.Copies = witness.NewCopies(&m.Set)
 	if p.LinkTable != nil {
-		m.Links = links.NewMonitor(p.LinkTable, links.Server{Set: &m.Set, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher}})
+		m.Links = links.NewMonitor(p.LinkTable, links.Server{Set: &m.Set, Frontend: p.Frontend, Fetchers: []*fetch.Fetcher{p.Fetcher, p.RepairFetcher}}) // configure needs it
 	}
 
 	// This drops the bindings of removed members, so it precedes the two steps that read the bindings.
@@ -47,10 +32,10 @@ func New(p Parts) *Machine {
 	m.Founding = founding.New(&m.Set, p.RestoredFounding)
 	m.Gate = gate.New(gate.Config{Cores: &m.Set, Founding: m.Founding, Sightings: p.Sightings, Progress: p.Progress})
 	m.Comparer = compare.NewComparer(p.Self.Peer, p.List, p.Chunks)
-	m.Policy = policy.New(policy.Process{
-		Set: &m.Set, Gate: m.Gate, Founding: m.Founding, Links: m.Links, Checkpoints: m.Checkpoints, Recovery: m.Recovery,
-		CatchUp: m.CatchUp, Space: m.Space, Meter: p.Meter, Out: &m.out, IsWitness: m.Witness != nil,
-	}, p.PolicyConfig)
+	m.policy.member.Config = p.PolicyConfig.Config
+	if m.Links != nil && p.PolicyConfig.HandOver {
+		m.policy.gauge = links.NewGauge(m.Links, &m.policy.member, &m.out)
+	}
 
 	m.Learner.Applied(p.List.Applied())
 	if p.Acceptor != nil {
@@ -101,7 +86,8 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 		}
 	}
 	earlier(m.Fetcher.Deadline())
-	earlier(m.CatchUp.Deadline())
+	_, needsCheckpoint := m.donor()
+	earlier(m.CatchUp.retryAt, needsCheckpoint)
 	if m.Links != nil {
 		earlier(m.Links.Deadline(), true)
 	}
@@ -117,19 +103,19 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 // Settle ends a batch of events: it applies what was decided, lets the proposer
 // pack the admitted commands, and repeats this until nothing new results.
 func (m *Machine) Settle(now protocol.Time) {
-	m.Policy.BeginTurn(now)
-	m.Comparer.Ask(now, m.Policy.CaughtUp(now), &m.out)
+	m.checkLeadership(now)
+	m.Comparer.Ask(now, m.caughtUp(now), &m.out)
 	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
-	if m.Recovery.TakeGap() {
+	if m.takeGap() {
 		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
 	}
 	if !m.Space.Stranded() {
-		m.Recovery.BeginRead()
+		m.beginRecoveryRead()
 	}
 	m.forwardRequests(now)
 	if m.Proposer != nil {
-		m.Retention.TickAge(now)
+		m.tickAge(now)
 		m.Proposer.Flush(now, &m.out)
 		m.applyAll(now) // a quorum may have lacked only the Accept
 		// That may have released further requests, which need not wait for another turn.
@@ -155,7 +141,7 @@ func (m *Machine) forwardRequests(now protocol.Time) (toOwnProposer bool) {
 	}
 	// A follower under load often lags a little, so it counts as behind only if its list is also old.
 	lags := m.List.Applied() < m.leaderDecided
-	stale := m.Policy.FreshAt() == 0 || now.Sub(m.Policy.FreshAt()) > rtt.LastResort/2
+	stale := m.FreshAt() == 0 || now.Sub(m.FreshAt()) > rtt.LastResort/2
 	m.Frontend.SetBehind(lags && stale)
 	m.Frontend.Flush(now, ballot)
 
@@ -233,7 +219,7 @@ func (m *Machine) Activity(absent func(protocol.NodeID) bool) transport.Activity
 	}
 	wantsVote := func(x protocol.Member) bool { return x.Kind != protocol.KindLearner }
 	_, repairs := m.Learner.Deadline()
-	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.CatchUp.Active() || m.Recovery.Active() ||
+	if !m.Combined() || m.Frontend == nil || !m.Frontend.Idle() || repairs || m.CatchUp.Active() || m.Recovering() ||
 		members.Changing() || slices.ContainsFunc(members.Learners, wantsVote) {
 		return transport.Busy
 	}

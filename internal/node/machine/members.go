@@ -17,7 +17,7 @@ func (m *Machine) configure(now protocol.Time) {
 		m.Links.Configure(now)
 	}
 	m.Learner.Configure(m.Voters)
-	m.CatchUp.ChooseSources()
+	m.chooseSources()
 	if m.Acceptor != nil {
 		m.Acceptor.Configure(members.All(), members.Next)
 	}
@@ -57,7 +57,7 @@ func (m *Machine) Seed(now protocol.Time, ids []protocol.NodeID) {
 	if m.Links != nil {
 		m.Links.Configure(now)
 	}
-	m.CatchUp.ChooseSources()
+	m.chooseSources()
 	m.newMembers = true // the transport must connect to them
 }
 

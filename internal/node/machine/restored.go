@@ -31,7 +31,7 @@ func (m *Machine) logState() {
 
 // ReplaceLog requests a checkpoint after which no start reads the log that was written so far.
 func (m *Machine) ReplaceLog() {
-	m.Checkpoints.Require()
+	m.Checkpoints.Require(m.List.Applied())
 	// A replay begins before the votes that the checkpoint leaves open, so these are written again.
 	if m.Acceptor != nil {
 		covered := m.List.Applied()

@@ -18,8 +18,8 @@ func TestOnlyALearnerGetsTrimmedValuesFromTheLog(t *testing.T) {
 		{protocol.RoleLearner, 10, true},
 	} {
 		m := newTestMachine(t)
-		m.Retention.Checkpointed(&storage.Checkpoint{Applied: 10}, 1000)
-		m.Retention.Checkpointed(&storage.Checkpoint{Applied: 20, Floor: 1}, 2000)
+		m.retention.obsolete.checkpointed(&storage.Checkpoint{Applied: 10}, 1000)
+		m.retention.obsolete.checkpointed(&storage.Checkpoint{Applied: 20, Floor: 1}, 2000)
 		from := protocol.Sender{Peer: protocol.Peer{Role: c.role, ID: 2}}
 		m.replayFromLog(from, protocol.Span{First: c.first, Last: 20}, &protocol.Trimmed{Trim: 20})
 		if fromLog := len(m.requests) == 1; fromLog != c.fromLog || len(m.requests)+len(m.out.Now) != 1 {

@@ -7,18 +7,20 @@ import (
 
 // observe shows a message to the parts that follow it, but never keep it from the cores.
 func (m *Machine) observe(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	m.Policy.Hear(now, from, msg)
+	m.observeForPolicy(now, from, msg)
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		m.leaderDecided = max(m.leaderDecided, msg.Decided)
 		m.leaderHeard = true
 		m.Meter.Heartbeat(now, msg.Ballot)
-		m.Copies.HearLeader(now, msg.Ballot.Proposer)
+		if msg.Ballot.Proposer != m.Self.ID {
+			m.copies.HearLeader(now)
+		}
 	case *protocol.HeartbeatAck:
-		if m.Witness != nil {
+		if voters := m.List.Members().Voters; m.Witness == nil {
+			m.copies.HearAck(now, m.Self.ID, from.ID, msg, voters)
+		} else if protocol.HasMember(voters, from.ID) {
 			m.Witness.HearAck(now, from.ID, msg)
-		} else {
-			m.Copies.HearAck(now, from.ID, msg)
 		}
 		m.noteLearner(from.ID, msg)
 	}
@@ -41,7 +43,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 		}
 		m.Links.Submit(now, from, msg, &m.out) // to the proposer; a refusal is reported to the sender
 	case *protocol.TransferLeadership:
-		m.Policy.StepTransfer(now, from, msg)
+		m.stepTransfer(now, from, msg)
 
 	// Messages of the side protocols:
 	case *protocol.LinkReport:
@@ -54,7 +56,7 @@ func (m *Machine) intercept(now protocol.Time, from protocol.Sender, msg protoco
 		m.onReadAt(now, msg)
 	case *protocol.Fetch:
 		if serves := msg.Target == m.Self.Peer && m.Witness == nil; serves {
-			m.Checkpoints.PrepareFor(msg)
+			m.prepareFor(msg)
 			m.requests = append(m.requests, catchup.Request{From: from, Fetch: msg})
 		}
 	case *protocol.Piece:
@@ -84,7 +86,7 @@ func (m *Machine) onReadAt(now protocol.Time, r *protocol.ReadAt) {
 // interceptAsk handles a request for decisions, unless the learner may answer it from its memory.
 func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *protocol.Ask) (done bool) {
 	isServer := m.Links != nil
-	lacksChunks := m.Retention.LacksChunks()
+	lacksChunks := m.lacksChunks()
 	if isServer && lacksChunks { // the peer must not turn to such a checkpoint
 		m.out.SendTo(from.Peer, &protocol.Decided{})
 		return true
@@ -95,7 +97,7 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 		return true
 	}
 	tooOld := a.Target == m.Self.Peer && !m.Features.Admits(from.Peer, &m.out)
-	if tooOld || m.Retention.RefuseReplay(now, from, a) {
+	if tooOld || m.refuseReplay(now, from, a) {
 		if isServer { // the peer awaits an answer before it asks the next one
 			m.out.SendTo(from.Peer, &protocol.Decided{})
 		}
@@ -115,7 +117,7 @@ func (m *Machine) interceptAsk(now protocol.Time, from protocol.Sender, a *proto
 // The log serves only recent decisions for which this acceptor has voted. Their
 // index is in memory (storage/decided.go), so a restart clears it.
 func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot *protocol.Trimmed) {
-	if m.Retention.Trimmed(span.First) && from.Role != protocol.RoleLearner {
+	if m.retention.obsolete.trimmed(span.First) && from.Role != protocol.RoleLearner {
 		m.out.SendTo(from.Peer, forgot)
 		return
 	}
@@ -124,20 +126,20 @@ func (m *Machine) replayFromLog(from protocol.Sender, span protocol.Span, forgot
 
 // settleSideProtocols lets the side protocols act on the list as this turn has left it.
 func (m *Machine) settleSideProtocols(now protocol.Time) {
-	m.Space.EndTurn(now)
-	m.CatchUp.Advance(now)
+	m.pauseCatchUp(now, m.Space.EndTurn(now, m.spaceObservation(), &m.out))
+	m.advanceCatchUp(now)
 	if m.Links != nil {
 		m.Links.Refresh() // before the policy reads FreshAt
 	}
-	m.Policy.EndTurn(now)
+	m.settlePolicy(now)
 	m.Founding.Report(now, m.Seeds, &m.out)
-	if m.Witness != nil {
-		m.Witness.AskForCheckpoints(now, &m.out)
+	if m.Witness != nil && m.Checkpoints.Requested() {
+		m.askForCheckpoints(now)
 	}
-	if reportsProgress := m.Progress != nil && !m.Recovery.NeedsSightings(); reportsProgress {
+	if reportsProgress := m.Progress != nil && !m.needsSightings(); reportsProgress {
 		m.Progress.Report(now, &m.out)
 	}
 	if m.Links != nil {
-		m.Links.SendReports(now, m.Policy.Describe, &m.out) // last, because each report counts the bytes sent before it
+		m.Links.SendReports(now, m.describeHealth, &m.out) // last, because each report counts the bytes sent before it
 	}
 }

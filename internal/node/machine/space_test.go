@@ -6,19 +6,19 @@ import (
 	"time"
 
 	"paxos/internal/core/control"
-	"paxos/internal/node/checkpoints"
+	"paxos/internal/node/space"
 	"paxos/protocol"
 	"paxos/storage"
 )
 
 // roomForOne is the free space of which an eighth, the allowance, takes one instance.
-const roomForOne = 8 * checkpoints.InstanceCost
+const roomForOne = 8 * space.InstanceCost
 
 // lowMachine returns a machine below its reserve, whose leader has decided 100 instances.
 func lowMachine(t *testing.T, full bool) *Machine {
 	m := newTestMachine(t)
 	m.Seed(0, []protocol.NodeID{2, 3})
-	m.Space.Set(roomForOne, true)
+	m.SetSpace(roomForOne, true)
 	hearFull(m, full)
 	return m
 }
@@ -54,9 +54,9 @@ func TestALowMemberCatchesUpOnlyWithinItsAllowance(t *testing.T) {
 		}
 	}
 	wantApplied(1)
-	m.Space.Set(1<<30, false)
+	m.SetSpace(1<<30, false)
 	turn(m, 1)
-	m.Space.Set(roomForOne, true) // each shortage has its own allowance
+	m.SetSpace(roomForOne, true) // each shortage has its own allowance
 	wantApplied(2)
 }
 
@@ -64,10 +64,10 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 	m := newTestMachine(t)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
 	turn(m, 1)
-	m.Space.Set(roomForOne, true)
+	m.SetSpace(roomForOne, true)
 	hearFull(m, true)
 	m.Step(1, acceptorPeer(2), decidedList(1, 1, 1))
-	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, checkpoints.InstanceCost)})
+	m.Step(1, acceptorPeer(2), &protocol.Piece{Kind: protocol.BlobChunk, Data: make([]byte, space.InstanceCost)})
 	m.Step(1, acceptorPeer(2), decidedList(2, 2, 1))
 	if turn(m, 1); m.List.Applied() != 2 {
 		t.Errorf("applied %d, want 2", m.List.Applied())
@@ -76,7 +76,7 @@ func TestAnswersToOthersCostNoAllowance(t *testing.T) {
 
 func TestAnAcceptorWithoutItsChunksIsASourceOnlyForProposers(t *testing.T) {
 	m := newTestMachine(t)
-	m.Retention.DropBelow(3)
+	m.dropBelow(3)
 	ask := &protocol.Ask{Target: m.Self.Peer, Span: protocol.Span{First: 1, Last: 1}}
 	for role, want := range map[protocol.Role]bool{protocol.RoleAcceptor: true, protocol.RoleLearner: true, protocol.RoleProposer: false} {
 		if refused := m.interceptAsk(1, protocol.Sender{Peer: protocol.Peer{Role: role, ID: 9}}, ask); refused != want {
@@ -103,17 +103,20 @@ func TestOnlyAMembersOwnStoreCanReportAFloor(t *testing.T) {
 	m.Step(1, protocol.Sender{Peer: protocol.Peer{Role: protocol.RoleProposer, ID: 2}}, control.Floor{Chunk: 8}.Encode()) // no heartbeat shows its cluster
 	m.Step(1, acceptorPeer(2), control.Floor{Chunk: 3}.Encode())
 	m.Step(2, acceptorPeer(2), control.Floor{Chunk: 4}.Encode()) // too soon for another checkpoint
-	if m.Retention.Floor() != 3 {
-		t.Errorf("the floor is %d", m.Retention.Floor())
+	if m.floor() != 3 {
+		t.Errorf("the floor is %d", m.floor())
 	}
 }
 
 func TestAFloorNeverFallsAndIsOnlyForStoresWithAList(t *testing.T) {
 	m := newTestMachine(t)
-	if !m.Retention.DropBelow(3) || m.Retention.DropBelow(2) || m.Retention.DropBelow(3) {
-		t.Errorf("the floor is %d", m.Retention.Floor())
+	m.dropBelow(3)
+	m.dropBelow(2)
+	if m.floor() != 3 || m.raisesFloor(3) {
+		t.Errorf("the floor is %d", m.floor())
 	}
-	if m.SessionsOnly = true; m.Retention.DropBelow(4) {
+	m.SessionsOnly = true
+	if m.dropBelow(4); m.floor() != 3 {
 		t.Error("a store without a list has taken a floor")
 	}
 }

@@ -4,25 +4,20 @@ import (
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
 	"paxos/internal/node/catchup"
-	"paxos/internal/node/checkpoints"
 	"paxos/internal/node/compare"
 	"paxos/internal/node/cores"
 	"paxos/internal/node/founding"
 	"paxos/internal/node/frontend"
 	"paxos/internal/node/gate"
-	"paxos/internal/node/install"
 	"paxos/internal/node/links"
-	"paxos/internal/node/lostvotes"
 	"paxos/internal/node/meter"
-	"paxos/internal/node/policy"
-	"paxos/internal/node/retention"
 	"paxos/internal/node/rollback"
 	"paxos/internal/node/space"
 	"paxos/internal/node/witness"
 	"paxos/protocol"
 )
 
-// Parts are the components of a machine. Self, Learner, Fetcher, List and Pins are always set. Version 0 is the latest.
+// Parts are the components of a machine. Self, Learner, Fetcher, List and Pins are always set.
 // New shares the parts with the side protocols, so none may be replaced afterwards.
 type Parts struct {
 	cores.Set
@@ -38,11 +33,11 @@ type Parts struct {
 	Progress      *rollback.Own       // only with an Acceptor and Sightings
 	Chunks        *compare.Chunks     // nil: the list is not compared with those of others
 
-	WitnessHead []byte               // of the restored checkpoint; nil: this process is not a witness
-	Images      bool                 // see install.Config
-	OwnImage    func() install.Image // see install.Config
+	WitnessHead []byte       // of the restored checkpoint; nil: this process is not a witness
+	Images      bool         // an image of the caller's state machine may replace the front of the list
+	OwnImage    func() Image // returns the newest image of this node; nil: images are fetched whole
 
-	PolicyConfig policy.Config
+	PolicyConfig PolicyConfig
 	Condition    func(now protocol.Time) health.Condition // as the status reports it
 
 	Watch Watch
@@ -67,15 +62,17 @@ type Machine struct {
 	Comparer *compare.Comparer
 	Links    *links.Monitor // only in list servers
 
-	// The duties beside the cores. Each uses only those above it:
-	Checkpoints *checkpoints.Schedule
-	Retention   *retention.Keeper
-	Recovery    *lostvotes.Recovery
-	CatchUp     *install.CatchUp
-	Space       *space.Limiter
+	// These parts decide from what the machine passes to them, and know no other part:
+	Checkpoints Schedule
+	Space       space.Limiter
 	Witness     *witness.Witness // nil: this process is not a witness
-	Copies      *witness.Copies  // never nil; in a witness it reports nothing
-	Policy      *policy.Policy
+	copies      witness.Copies   // in a witness it reports nothing
+
+	// The state of the duties that direct several cores. Each has a file of its name:
+	CatchUp   CatchUp
+	retention retention
+	recovery  recovery
+	policy    policy
 
 	// This turn:
 	out      protocol.Output

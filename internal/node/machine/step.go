@@ -12,7 +12,7 @@ func (m *Machine) Receive(now protocol.Time, from protocol.Sender, msg protocol.
 	m.Step(now, from, msg)
 	if m.Links != nil {
 		m.Links.Arrived(now, from.ID, bytes)
-		m.Policy.CompleteOffer(now, from.ID)
+		m.completeOffer(now, from.ID)
 	}
 }
 
@@ -33,7 +33,7 @@ func (m *Machine) Step(now protocol.Time, from protocol.Sender, msg protocol.Mes
 	if done := m.stepControl(now, from, control.Decode(from.ID, msg)); done {
 		return
 	}
-	hasRoom := m.Space.Step(now, from, msg)
+	hasRoom := m.stepSpace(now, from, msg)
 	m.observe(now, from, msg)
 	if done := m.intercept(now, from, msg, hasRoom); done {
 		return
@@ -64,7 +64,7 @@ func (m *Machine) stepOwnMessages(now protocol.Time) {
 		default:
 			switch s.Msg.(type) {
 			case *protocol.Accept, *protocol.Heartbeat:
-				m.Space.Step(now, m.Self, s.Msg)
+				m.stepSpace(now, m.Self, s.Msg)
 				m.Learner.Step(now, m.Self, s.Msg, &m.out)
 			}
 		}
@@ -93,7 +93,7 @@ func (m *Machine) Disconnected(now protocol.Time, id protocol.NodeID) {
 
 // Resumed reports that this process was suspended for d until now.
 func (m *Machine) Resumed(now protocol.Time, d time.Duration) {
-	m.Policy.Resumed(now)
+	m.policy.member.Resumed(now)
 	if m.Proposer != nil {
 		m.Proposer.Resumed(now, d)
 	}

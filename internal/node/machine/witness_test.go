@@ -54,7 +54,7 @@ func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 			}
 		}
 		m.Step(now, acceptorPeer(2), &protocol.HeartbeatAck{Ballot: leader, Applied: 1, Trim: 1}) // voter 3 is silent
-		m.Checkpoints.Request()
+		m.RequestCheckpoint()
 		if due := m.CheckpointDue(now, Limits{Threshold: 1 << 20, VoteBytes: 1 << 20, Open: 1000}); due != recovering {
 			t.Errorf("recovering: %v; the checkpoint is due: %v", recovering, due)
 		}
@@ -62,5 +62,22 @@ func TestARecoveringWitnessDoesNotWaitForAVoterThatHasFailed(t *testing.T) {
 		if advanced := m.Freeze(storage.Position{}).Checkpoint.Applied == 1; advanced != recovering {
 			t.Errorf("recovering: %v; the checkpoint has instance 1: %v", recovering, advanced)
 		}
+	}
+}
+
+func TestAWitnessTakesItsHeadAtTheLastInstanceOfTheOldVoters(t *testing.T) {
+	p := acceptorParts(t, acceptorPeer(3), acceptor.Restored{})
+	p.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Kind: protocol.KindWitness}})})
+	p.WitnessHead = p.List.AppendHead(nil)
+	m := New(p)
+	voters := []protocol.Member{{ID: 1}, {ID: 3, Kind: protocol.KindWitness}, {ID: 4}}
+	m.List.Apply(1, protocol.Value{}.AppendChange(&protocol.Change{Voters: voters, Next: 5}), &protocol.Effects{})
+	from := m.List.Members().From
+	for i := protocol.Instance(2); i <= from+5; i++ {
+		m.List.Apply(i, nil, &protocol.Effects{})
+		m.witnessApplied(i)
+	}
+	if next, waits := m.Witness.Asks(0); !waits || next != from-1 {
+		t.Errorf("the new voters begin at %d, and the next head is that of %d", from, next)
 	}
 }

@@ -1,39 +1,41 @@
 package space
 
 import (
-	"slices"
 	"time"
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/node/checkpoints"
-	"paxos/internal/node/cores"
-	"paxos/internal/node/frontend"
-	"paxos/internal/node/install"
-	"paxos/internal/node/lostvotes"
-	"paxos/internal/node/retention"
 	"paxos/protocol"
 )
 
-// Process has the parts of a process that its Limiter reads and directs.
-type Process struct {
-	*cores.Set
-	Frontend    *frontend.Frontend // may be nil
-	Checkpoints *checkpoints.Schedule
-	Retention   *retention.Keeper
-	Recovery    *lostvotes.Recovery
-	CatchUp     *install.CatchUp
-	Out         *protocol.Output
+// Observation is what a Limiter knows about its process.
+type Observation struct {
+	Self         protocol.Peer
+	KeepsEntries bool
+	Leading      bool
+	Combined     bool            // it is a proposer and an acceptor, as a list server is
+	Ballot       protocol.Ballot // of its proposer
+	Applied      protocol.Instance
+	Floor        uint64 // of its list; see list.Front
+	Recovering   bool   // its acceptor may have lost votes (rule 14)
+	Installing   bool   // it fetches a peer's checkpoint
+	HasCalls     bool   // its front end is not idle
+}
+
+// Decision is what a process must do about a message.
+type Decision struct {
+	HasRoom    bool // the learner or the fetcher may have it
+	Checkpoint bool // the process must request one
 }
 
 // Limiter limits what one process stores while it is short of space, and helps other processes out of that state.
+// The zero Limiter has room until Set reports otherwise.
 type Limiter struct {
-	process Process
-
 	low     bool  // this process's disk is nearly full
 	hadRoom bool  // at some time since the start
 	free    int64 // bytes, at the last measurement
 	taken   int64 // bytes of decisions and checkpoints from peers since it became low
+	paused  bool  // the last result of EndTurn
 
 	leader     protocol.Sender // of the last heartbeat
 	full       bool            // the leader reports that no majority has room
@@ -49,6 +51,9 @@ type Limiter struct {
 }
 
 const (
+	// InstanceCost is the cost of an instance in addition to its value, in
+	// bytes. Because of it, even no-ops eventually lead to a checkpoint.
+	InstanceCost = 128
 	// allowanceShare is the part of its free space that a process below its reserve may use to catch up: an eighth.
 	allowanceShare = 8
 	// strandedAfter lets a new leader find out that no majority has room, and disks that fill together report it.
@@ -59,9 +64,6 @@ const (
 	announceEvery = time.Second
 )
 
-// NewLimiter returns the Limiter of a process, which has room until Set reports otherwise.
-func NewLimiter(p Process) *Limiter { return &Limiter{process: p} }
-
 // Set records a measurement of the free space, and whether this process is below its reserve.
 func (l *Limiter) Set(free int64, low bool) {
 	l.free = free
@@ -71,9 +73,6 @@ func (l *Limiter) Set(free int64, low bool) {
 		l.taken = 0
 		l.unusedFrom = 0
 		l.stranded = false
-	}
-	if l.process.Acceptor != nil {
-		l.process.Acceptor.SetLow(low)
 	}
 }
 
@@ -86,123 +85,109 @@ func (l *Limiter) Full() bool { return l.full }
 // Stranded reports whether this process has stopped following the list for lack of space, and so can complete no call.
 func (l *Limiter) Stranded() bool { return l.stranded }
 
-// LowDisks returns the members whose disks are nearly full. The leader knows all
-// of them. Another server knows only its own disk, because heartbeats name none.
-func (l *Limiter) LowDisks() []protocol.Member {
-	low := map[protocol.NodeID]bool{l.process.Self.ID: l.low}
-	for _, f := range l.process.Followers() {
-		low[f.ID] = low[f.ID] || f.Low
-	}
-	return slices.DeleteFunc(slices.Clone(l.process.AllMembers()), func(x protocol.Member) bool { return !low[x.ID] })
-}
-
 // Abstains reports whether the others go on without this process.
 func (l *Limiter) Abstains() bool { return health.Space{Low: l.low, Full: l.full}.LeftBehind() }
 
 func (l *Limiter) hasAllowance() bool { return l.taken < l.free/allowanceShare }
 
-// Step handles a message before the cores do. It reports whether the learner or the fetcher may have it.
-func (l *Limiter) Step(now protocol.Time, from protocol.Sender, msg protocol.Message) bool {
-	limited := l.low && l.process.KeepsEntries()
+// Step handles a message before the cores do.
+func (l *Limiter) Step(now protocol.Time, from protocol.Sender, msg protocol.Message, o Observation, out *protocol.Output) Decision {
+	d := Decision{HasRoom: true}
+	limited := l.low && o.KeepsEntries
 	switch msg := msg.(type) {
 	case *protocol.Heartbeat:
 		l.leader = from
 		l.full = msg.Full
-		if l.full && l.process.Self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
-			l.raiseTrimPoint(msg.Ballot)
+		if l.full && o.Self.Role == protocol.RoleAcceptor { // its leader has no trim point of its own
+			d.Checkpoint = l.raisesTrimPoint(msg.Ballot)
 		}
-		needed := l.full || l.process.Recovery.Active()
-		if !limited || needed && (l.hasAllowance() || l.process.List.Applied() >= msg.Decided) {
+		needed := l.full || o.Recovering
+		if !limited || needed && (l.hasAllowance() || o.Applied >= msg.Decided) {
 			l.unusedFrom = 0
 		} else if l.unusedFrom == 0 {
 			l.unusedFrom = max(now, 1)
 		}
 		l.stranded = l.unusedFrom != 0 && now.Sub(l.unusedFrom) >= strandedAfter
 	case *protocol.HeartbeatAck:
-		if msg.Low && l.process.Leading() && l.process.Combined() {
-			l.relieve(from.Peer)
+		if msg.Low && o.Leading && o.Combined { // a leading list server relieves that member
+			if o.Floor > 0 && from.Peer != o.Self {
+				out.SendTo(from.Peer, control.Floor{Chunk: o.Floor}.Encode())
+			}
+			d.Checkpoint = l.raisesTrimPoint(o.Ballot)
 		}
 	case *protocol.Read:
 		if l.full && from.Role == protocol.RoleClient { // a survey, which ends with the answer
 			l.announceAt = now
 		}
 	case *protocol.Accept:
-		return !limited || l.full || l.process.Leading()
+		d.HasRoom = !limited || l.full || o.Leading
 	case *protocol.Decided:
 		bytes := 0
-		for _, d := range msg.Decisions {
-			if d.Instance > l.process.List.Applied() { // with multicast, it also gets the answers to others
-				bytes += len(d.Value) + checkpoints.InstanceCost
+		for _, decision := range msg.Decisions {
+			if decision.Instance > o.Applied { // with multicast, it also gets the answers to others
+				bytes += len(decision.Value) + InstanceCost
 			}
 		}
-		return !limited || l.take(bytes)
+		d.HasRoom = !limited || l.take(bytes)
 	case *protocol.Piece:
-		return !limited || l.process.CatchUp.Active() && l.take(len(msg.Data))
+		d.HasRoom = !limited || o.Installing && l.take(len(msg.Data))
 	}
-	return true
+	return d
 }
 
 // take reports whether a process below its reserve may have data from a peer, and counts it.
 func (l *Limiter) take(bytes int) bool {
-	if l.process.CatchUp.Paused() || !l.hasAllowance() {
+	if l.paused || !l.hasAllowance() {
 		return false
 	}
 	l.taken += int64(bytes)
 	return true
 }
 
-// relieve is what a leading list server does for a member that is below its reserve.
-func (l *Limiter) relieve(member protocol.Peer) {
-	if floor := l.process.List.Front().Floor; floor > 0 && member != l.process.Self.Peer {
-		l.process.Out.SendTo(member, control.Floor{Chunk: floor}.Encode())
-	}
-	l.raiseTrimPoint(l.process.Ballot())
-}
-
-// raiseTrimPoint requests a checkpoint, once in each leadership. A new leader has everything above
+// raisesTrimPoint reports that a checkpoint is due, once in each leadership. A new leader has everything above
 // the trim points accepted again, and a member that is behind could not delete these votes.
-func (l *Limiter) raiseTrimPoint(leader protocol.Ballot) {
-	if l.relieved != leader {
-		l.relieved = leader
-		l.process.Checkpoints.Request()
-	}
+func (l *Limiter) raisesTrimPoint(leader protocol.Ballot) bool {
+	due := l.relieved != leader
+	l.relieved = leader
+	return due
 }
 
-// announce is what a leading proposer does in place of relieve. Learners report nothing, so the floor goes to
+// announce is what a leading proposer does for members that are below their reserve. Learners report nothing, so the floor goes to
 // all that keep the list. Clients get no refusal, so a Heartbeat reports why they wait, and when that ends.
-func (l *Limiter) announce(now protocol.Time) {
+func (l *Limiter) announce(now protocol.Time, o Observation, out *protocol.Output) {
 	due := now >= l.announceAt || l.full != l.announcedFull
-	if !due || l.process.Self.Role != protocol.RoleProposer || !l.process.Leading() {
+	if !due || o.Self.Role != protocol.RoleProposer || !o.Leading {
 		return
 	}
-	if floor := l.process.List.Front().Floor; floor > 0 {
-		l.process.Out.Send(protocol.GroupAcceptors, control.Floor{Chunk: floor}.Encode())
+	if o.Floor > 0 {
+		out.Send(protocol.GroupAcceptors, control.Floor{Chunk: o.Floor}.Encode())
 	}
 	if l.full || l.announcedFull {
-		l.process.Out.Send(protocol.GroupClients, &protocol.Heartbeat{Ballot: l.process.Ballot(), Full: l.full})
+		out.Send(protocol.GroupClients, &protocol.Heartbeat{Ballot: o.Ballot, Full: l.full})
 	}
 	l.announceAt = now.Add(announceEvery)
 	l.announcedFull = l.full
 }
 
-// HearFloor lets a process drop the chunks below a trim that it has not applied. A proposer's store
-// is not bound, so only its heartbeat has shown that the floor is not that of another cluster (rule 10).
-func (l *Limiter) HearFloor(now protocol.Time, from protocol.Sender, floor uint64) {
-	if l.low && from == l.leader && now >= l.floorAt && l.process.Retention.DropBelow(floor) {
-		l.floorAt = now.Add(floorEvery)
+// TakesFloor reports whether a process must drop the chunks below a higher floor, although it has not applied the trim. A proposer's
+// store is not bound, so only its heartbeat has shown that the floor is not that of another cluster (rule 10).
+func (l *Limiter) TakesFloor(now protocol.Time, from protocol.Sender) bool {
+	if !l.low || from != l.leader || now < l.floorAt {
+		return false
 	}
+	l.floorAt = now.Add(floorEvery)
+	return true
 }
 
-// EndTurn pauses or resumes the catch-up, and sends the reports that are due.
-func (l *Limiter) EndTurn(now protocol.Time) {
-	paused := false
-	if l.low && l.process.KeepsEntries() {
+// EndTurn sends the reports that are due, and reports whether the catch-up must pause.
+func (l *Limiter) EndTurn(now protocol.Time, o Observation, out *protocol.Output) (paused bool) {
+	l.paused = false
+	if l.low && o.KeepsEntries {
 		// Below the reserve, the catch-up serves to answer reads while the list stands still, to become able
 		// to promise again (rule 14), and to complete the calls that were in flight when the disk filled.
-		hasCalls := l.process.Frontend != nil && !l.process.Frontend.Idle()
-		wanted := l.full || l.process.Recovery.Active() || l.hadRoom && !l.stranded && hasCalls
-		paused = !wanted || !l.hasAllowance()
+		wanted := l.full || o.Recovering || l.hadRoom && !l.stranded && o.HasCalls
+		l.paused = !wanted || !l.hasAllowance()
 	}
-	l.process.CatchUp.SetPaused(now, paused)
-	l.announce(now)
+	l.announce(now, o, out)
+	return l.paused
 }

@@ -3,17 +3,11 @@ package witness
 import (
 	"time"
 
-	"paxos/internal/core/control"
-	"paxos/internal/node/checkpoints"
-	"paxos/internal/node/cores"
 	"paxos/protocol"
 )
 
 // Witness determines the instances of a witness's checkpoints.
 type Witness struct {
-	cores       *cores.Set
-	checkpoints *checkpoints.Schedule
-
 	durable  Head  // of the last checkpoint that has begun
 	next     *Head // of the next one, which waits for the other voters; nil: none is due
 	others   map[protocol.NodeID]trimReport
@@ -42,8 +36,8 @@ const reportTimeout = 2 * time.Second
 const askEvery = 500 * time.Millisecond
 
 // New returns the Witness of a process whose last checkpoint has the given head.
-func New(c *cores.Set, s *checkpoints.Schedule, head []byte) *Witness {
-	return &Witness{cores: c, checkpoints: s, durable: Head{Applied: s.Last(), Bytes: head}, others: map[protocol.NodeID]trimReport{}}
+func New(head Head) *Witness {
+	return &Witness{durable: head, others: map[protocol.NodeID]trimReport{}}
 }
 
 // Head returns the latest head that a checkpoint may have.
@@ -51,41 +45,27 @@ func (w *Witness) Head() Head { return w.durable }
 
 // HearAck records the trim point in a copy of a voter's answer to the leader.
 func (w *Witness) HearAck(now protocol.Time, from protocol.NodeID, ack *protocol.HeartbeatAck) {
-	if protocol.HasMember(w.cores.List.Members().Voters, from) {
-		w.others[from] = trimReport{trim: ack.Trim, at: now, low: ack.Low}
-	}
+	w.others[from] = trimReport{trim: ack.Trim, at: now, low: ack.Low}
 }
 
-// Applied takes the head if i is the last instance of the old voters. A change of the voters is
-// settled when a majority has a checkpoint from there on. Without new commands, the other voters write
-// no later one, and a witness with a later head would wait for it in vain.
-func (w *Witness) Applied(i protocol.Instance) {
-	if members := w.cores.List.Members(); members.Changing() && i+1 == members.From {
-		w.takeHead()
-	}
-}
+// Waits reports whether a head waits for the other voters.
+func (w *Witness) Waits() bool { return w.next != nil }
 
-// Advance takes the head for the next checkpoint when one is due, and reports whether
-// the checkpoint may be written.
-func (w *Witness) Advance(now protocol.Time, due, urgent bool) bool {
+// Await sets the head of the next checkpoint.
+func (w *Witness) Await(head Head) { w.next = &head }
+
+// Advance reports whether the next checkpoint may be written.
+func (w *Witness) Advance(now protocol.Time, voters []protocol.Member, urgent bool) bool {
 	if !urgent {
 		w.urgentAt = now
 	}
-	if due && w.next == nil { // a head that waits is kept: under load, the others would never reach the latest one
-		w.takeHead()
-		w.checkpoints.HeadTaken()
-	}
-	if w.next == nil || !w.mayForget(now, w.next.Applied, w.cores.List.Members().Voters, urgent) {
+	if w.next == nil || !w.mayForget(now, w.next.Applied, voters, urgent) {
 		return false
 	}
 	w.durable = *w.next
 	w.next = nil
 	w.urgentAt = now
 	return true
-}
-
-func (w *Witness) takeHead() {
-	w.next = &Head{Applied: w.cores.List.Applied(), Bytes: w.cores.List.AppendHead(nil)}
 }
 
 // mayForget reports whether the votes up to instance i may be deleted: all other voters must have i in
@@ -119,13 +99,11 @@ func (w *Witness) Installed(head Head) {
 	}
 }
 
-// AskForCheckpoints makes the other voters write the checkpoints for which a requested one of the witness waits.
-func (w *Witness) AskForCheckpoints(now protocol.Time, out *protocol.Output) {
-	if w.next == nil || !w.checkpoints.Requested() || now < w.askAt {
-		return
+// Asks reports whether it is time to ask the other voters for the checkpoints for which the next one waits, and their instance.
+func (w *Witness) Asks(now protocol.Time) (through protocol.Instance, due bool) {
+	if w.next == nil || now < w.askAt {
+		return 0, false
 	}
 	w.askAt = now.Add(askEvery)
-	for _, peer := range w.cores.Peers() {
-		out.SendTo(peer, control.CheckpointRequest{Target: peer, Through: w.next.Applied}.Encode())
-	}
+	return w.next.Applied, true
 }

@@ -4,9 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/node/checkpoints"
-	"paxos/internal/node/cores"
-	"paxos/list"
 	"paxos/protocol"
 )
 
@@ -51,21 +48,14 @@ func TestAFetchedHeadReplacesAnOlderOneThatWaits(t *testing.T) {
 	}
 }
 
-// newWitness returns the witness of voters 1 and 2, whose list has applied one instance.
-func newWitness() *Witness {
-	members := list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Kind: protocol.KindWitness}})
-	c := &cores.Set{List: list.New(list.Options{Members: members})}
-	w := New(c, checkpoints.NewSchedule(c), c.List.AppendHead(nil))
-	c.List.Apply(1, nil, &protocol.Effects{})
-	return w
-}
-
 func TestAnUrgentCheckpointWaitsForARunningVoterFromWhenItBecameUrgent(t *testing.T) {
-	w := newWitness()
+	voters := []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Kind: protocol.KindWitness}}
+	w := New(Head{})
+	w.Await(Head{Applied: 1})
 	advance := func(now protocol.Time, urgent bool) bool {
 		w.HearAck(now, 1, &protocol.HeartbeatAck{Trim: 1})
 		w.HearAck(now, 2, &protocol.HeartbeatAck{Trim: 0})
-		return w.Advance(now, true, urgent)
+		return w.Advance(now, voters, urgent)
 	}
 	began := protocol.Time(time.Hour)
 	if advance(began, false) || advance(began.Add(reportTimeout-1), true) {
@@ -73,20 +63,5 @@ func TestAnUrgentCheckpointWaitsForARunningVoterFromWhenItBecameUrgent(t *testin
 	}
 	if !advance(began.Add(reportTimeout), true) {
 		t.Error("the witness waits for ever")
-	}
-}
-
-func TestAWitnessTakesItsHeadAtTheLastInstanceOfTheOldVoters(t *testing.T) {
-	w := newWitness()
-	l := w.cores.List
-	voters := []protocol.Member{{ID: 1}, {ID: 3, Kind: protocol.KindWitness}, {ID: 4}}
-	l.Apply(2, protocol.Value{}.AppendChange(&protocol.Change{Voters: voters, Next: 5}), &protocol.Effects{})
-	from := l.Members().From
-	for i := protocol.Instance(3); i <= from+5; i++ {
-		l.Apply(i, nil, &protocol.Effects{})
-		w.Applied(i)
-	}
-	if w.next == nil || w.next.Applied != from-1 {
-		t.Errorf("the new voters begin at %d, and the next head is %+v", from, w.next)
 	}
 }

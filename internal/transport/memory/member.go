@@ -99,7 +99,7 @@ func (m *Member) WakeAt(at time.Time) {
 	if at.IsZero() {
 		return
 	}
-	if left := time.Until(at); left > 0 { // see race.NoExpiredTimer
+	if left := time.Until(at); left > 0 { // see ensure.NoExpiredTimer
 		m.timer = time.AfterFunc(left, m.Wake)
 		return
 	}

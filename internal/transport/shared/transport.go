@@ -47,7 +47,7 @@ type Transport struct {
 
 	// Used only by the goroutine that calls Receive.
 	alarm        *time.Timer
-	overdue      bool // WakeAt got a time that had passed, so alarm is stopped; see race.NoExpiredTimer
+	overdue      bool // WakeAt got a time that had passed, so alarm is stopped; see ensure.NoExpiredTimer
 	disconnected []protocol.NodeID
 }
 

@@ -76,7 +76,7 @@ func (p *peer) writeQueue(ctx context.Context, l *link, gone <-chan error) error
 // wait waits for the next attempt, or until the peer connects to this server.
 func (p *peer) wait(ctx context.Context, d time.Duration) {
 	if d <= 0 {
-		return // see race.NoExpiredTimer
+		return // see ensure.NoExpiredTimer
 	}
 	select {
 	case <-time.After(d):

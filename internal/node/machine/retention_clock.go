@@ -1,4 +1,4 @@
-package retention
+package machine
 
 import (
 	"time"
@@ -13,12 +13,12 @@ type ageClock struct {
 	sent uint64        // its time, which may not be applied yet
 }
 
-// TickAge proposes the time, if this process leads and values can expire. It needs a proposer.
+// tickAge proposes the time, if this process leads and values can expire. It needs a proposer.
 // A leader has a turn with each heartbeat, so it needs no deadline.
-func (k *Keeper) TickAge(now protocol.Time) {
-	front := k.cores.List.Front()
-	c := &k.clock
-	if front.Policy.MaxAgeSeconds == 0 || front.First == k.cores.List.Values() || !k.cores.Proposer.Leading() {
+func (m *Machine) tickAge(now protocol.Time) {
+	front := m.List.Front()
+	c := &m.retention.clock
+	if front.Policy.MaxAgeSeconds == 0 || front.First == m.List.Values() || !m.Proposer.Leading() {
 		*c = ageClock{}
 		return
 	}
@@ -33,15 +33,15 @@ func (k *Keeper) TickAge(now protocol.Time) {
 		limit := front.Clock + uint64((2 * every).Milliseconds())
 		c.sent = min(max(c.sent, front.Clock)+uint64(now.Sub(c.at).Milliseconds()), limit)
 		c.at = now
-		k.Propose(now, &protocol.Retain{Epoch: front.Epoch, Clock: c.sent})
+		m.ProposeRetain(now, &protocol.Retain{Epoch: front.Epoch, Clock: c.sent})
 	}
 }
 
-// Propose submits a command of the policy, once. If it is lost, the next one replaces it.
-func (k *Keeper) Propose(now protocol.Time, c *protocol.Retain) {
-	if k.cores.Proposer != nil {
-		k.cores.Proposer.Step(now, k.cores.Self, c, k.out)
+// ProposeRetain submits a command of the policy, once. If it is lost, the next one replaces it.
+func (m *Machine) ProposeRetain(now protocol.Time, c *protocol.Retain) {
+	if m.Proposer != nil {
+		m.Proposer.Step(now, m.Self, c, &m.out)
 	} else {
-		k.out.Send(protocol.GroupProposers, c)
+		m.out.Send(protocol.GroupProposers, c)
 	}
 }

@@ -1,15 +1,12 @@
-package checkpoints
+package machine
 
 import (
 	"paxos/internal/core/logged"
-	"paxos/internal/node/cores"
+	"paxos/internal/node/space"
 	"paxos/protocol"
 )
 
 const (
-	// InstanceCost is the cost of an instance in addition to its value, in
-	// bytes. Because of it, even no-ops eventually lead to a checkpoint.
-	InstanceCost = 128
 	// logFactor bounds the log (rule 8): a checkpoint starts when the records
 	// logged since the last one reach logFactor times the checkpoint threshold.
 	// With a stable leader, they are about as large as the threshold. They are larger when leaders
@@ -19,20 +16,18 @@ const (
 	restBytes = 64 << 10
 )
 
-// Schedule tracks what waits for a checkpoint. There are two kinds of reasons for one: it must have a later
+// Schedule determines when a process writes its next checkpoint. Usually that is when enough was applied or
+// logged, but each part of the machine may request one earlier.
+//
+// There are two kinds of reasons for a checkpoint: it must have a later
 // list than the last one (ListDue), or it must be written even with the same list (WriteDue).
 type Schedule struct {
-	cores *cores.Set
-
 	last         protocol.Instance // of the last durable checkpoint
 	appliedBytes uint64            // of the values applied since HeadTaken
 	loggedBytes  uint64            // of the records since Began
 	through      protocol.Instance // a checkpoint must reach this instance
 	forced       bool              // one must begin, even if it has no later instance than the last one
 }
-
-// NewSchedule returns the Schedule of a process whose list is that of its last checkpoint.
-func NewSchedule(c *cores.Set) *Schedule { return &Schedule{cores: c, last: c.List.Applied()} }
 
 // Last returns the instance of the last durable checkpoint.
 func (s *Schedule) Last() protocol.Instance { return s.last }
@@ -41,7 +36,9 @@ func (s *Schedule) Last() protocol.Instance { return s.last }
 func (s *Schedule) Pending() uint64 { return s.appliedBytes }
 
 // CountValue counts a value that was applied.
-func (s *Schedule) CountValue(value []byte) { s.appliedBytes += uint64(len(value)) + InstanceCost }
+func (s *Schedule) CountValue(value []byte) {
+	s.appliedBytes += uint64(len(value)) + space.InstanceCost
+}
 
 // CountRecords counts records that were passed to the disk.
 func (s *Schedule) CountRecords(records []protocol.Record) {
@@ -51,7 +48,7 @@ func (s *Schedule) CountRecords(records []protocol.Record) {
 }
 
 // Request makes a checkpoint due, unless the last one has everything that is applied.
-func (s *Schedule) Request() { s.through = s.cores.List.Applied() }
+func (s *Schedule) Request(applied protocol.Instance) { s.through = applied }
 
 // Requested reports whether no durable checkpoint has met the last Request yet.
 func (s *Schedule) Requested() bool { return s.last < s.through }
@@ -60,26 +57,17 @@ func (s *Schedule) Requested() bool { return s.last < s.through }
 func (s *Schedule) Force() { s.forced = true }
 
 // Require makes a checkpoint of all that is applied due, even if the last one has it.
-func (s *Schedule) Require() {
+func (s *Schedule) Require(applied protocol.Instance) {
 	s.Force()
-	s.Request()
-}
-
-// PrepareFor requests a checkpoint if a peer asks for a chunk that this process has
-// only in memory. The peer then gets it when it asks again, even if the cluster is idle.
-func (s *Schedule) PrepareFor(f *protocol.Fetch) {
-	view := s.cores.List.View()
-	if f.Kind == protocol.BlobChunk && f.Number >= view.InMemory()/protocol.ChunkEntries && f.Number < view.Length()/protocol.ChunkEntries {
-		s.Request()
-	}
+	s.Request(applied)
 }
 
 // Rest requests a checkpoint if a server that falls asleep would keep too many values in memory, and reports whether it did.
-func (s *Schedule) Rest() (requested bool) {
-	if s.appliedBytes < restBytes || s.through == s.cores.List.Applied() {
+func (s *Schedule) Rest(applied protocol.Instance) (requested bool) {
+	if s.appliedBytes < restBytes || s.through == applied {
 		return false
 	}
-	s.Request()
+	s.Request(applied)
 	return true
 }
 

@@ -1,4 +1,4 @@
-package policy
+package machine
 
 import (
 	"cmp"
@@ -26,7 +26,6 @@ type PingGauge struct {
 	Token     uint64 // random; it identifies this gauge's pings
 	BodyBytes int    // maximum size of a message's body
 
-	policy   *Policy
 	distance time.Duration     // the shortest round trip to a majority while this proposer led; 0: it has not led
 	sentAt   protocol.Time     // the last report or ping
 	quorum   time.Duration     // in the leader's last report
@@ -40,19 +39,19 @@ type PingGauge struct {
 	rounds int // pings of the trial that were answered
 }
 
-// Pace implements gauge.
-func (g *PingGauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace {
-	process := &g.policy.process
+// pace returns the last measurement of the leader, and sends a leader's report.
+func (g *PingGauge) pace(m *Machine, now protocol.Time) health.Pace {
+	leader := m.policy.lastLeader
 	if leader != g.measured.Ballot || now.Sub(g.measuredAt) > measuredLasts {
 		g.measured = health.Pace{Ballot: leader}
 	}
-	if process.Leading() && now.Sub(g.sentAt) >= links.Every {
+	if m.Leading() && now.Sub(g.sentAt) >= links.Every {
 		g.sentAt = now
-		g.quorum = process.Proposer.Stats().RoundTrip
+		g.quorum = m.Proposer.Stats().RoundTrip
 		g.distance = min(cmp.Or(g.distance, g.quorum), g.quorum)
 		if health.ClearlySlower(g.quorum, g.distance) {
-			g.record(now, g.distance)
-			process.Out.Send(protocol.GroupProposers, &protocol.LinkReport{Ballot: leader, Quorum: g.quorum, HandsOver: true})
+			g.record(m, now, g.distance)
+			m.out.Send(protocol.GroupProposers, &protocol.LinkReport{Ballot: leader, Quorum: g.quorum, HandsOver: true})
 		}
 	}
 	pace := g.measured
@@ -61,56 +60,54 @@ func (g *PingGauge) Pace(now protocol.Time, leader protocol.Ballot) health.Pace 
 }
 
 // record ends a measurement. Pace.Queued stays false: a falling round trip only shows a smaller window.
-func (g *PingGauge) record(now protocol.Time, own time.Duration) {
+func (g *PingGauge) record(m *Machine, now protocol.Time, own time.Duration) {
 	g.measuredAt = now
 	g.measured.Leader = g.quorum
 	g.measured.Own = own
 	g.measured.Sent = g.offered
-	g.measured.Ready = !g.policy.process.Leading() && g.policy.CaughtUp(now)
+	g.measured.Ready = !m.Leading() && m.caughtUp(now)
 }
 
-func (g *PingGauge) step(now protocol.Time, from protocol.Sender, msg protocol.Message) {
-	process := &g.policy.process
+func (g *PingGauge) step(m *Machine, now protocol.Time, from protocol.Sender, msg protocol.Message) {
 	switch msg := msg.(type) {
 	case *protocol.Accept:
 		g.offered += uint64(len(msg.Value))
 	case *protocol.LinkReport:
-		if msg.HandsOver && msg.Ballot == g.measured.Ballot && !process.Leading() && !g.policy.member.Paused(now) {
+		if msg.HandsOver && msg.Ballot == g.measured.Ballot && !m.Leading() && !m.policy.member.Paused(now) {
 			g.quorum = msg.Quorum
-			g.ping(now)
+			g.ping(m, now)
 		}
 	case *protocol.Ping:
-		if !msg.Answer || msg.Token != g.Token || msg.At != g.sentAt || g.majorityAnswered() {
+		if !msg.Answer || msg.Token != g.Token || msg.At != g.sentAt || g.majorityAnswered(m) {
 			return
 		}
-		if g.answered = append(g.answered, from.ID); g.majorityAnswered() {
-			g.record(now, now.Sub(g.sentAt))
+		if g.answered = append(g.answered, from.ID); g.majorityAnswered(m) {
+			g.record(m, now, now.Sub(g.sentAt))
 			g.rounds++
 		}
 	}
 }
 
-func (g *PingGauge) majorityAnswered() bool {
-	return membership.IsMajority(&g.policy.process.Voters, g.answered, g.policy.process.List.Applied())
+func (g *PingGauge) majorityAnswered(m *Machine) bool {
+	return membership.IsMajority(&m.Voters, g.answered, m.List.Applied())
 }
 
 // ping begins a measurement.
-func (g *PingGauge) ping(now protocol.Time) {
-	process := &g.policy.process
-	if g.policy.member.OnTrial() {
-		if !g.majorityAnswered() { // the last one was queued or dropped behind its padding
+func (g *PingGauge) ping(m *Machine, now protocol.Time) {
+	if m.policy.member.OnTrial() {
+		if !g.majorityAnswered(m) { // the last one was queued or dropped behind its padding
 			g.burst = 0
 			return
 		}
 		for padding := range links.Padding(g.burst, g.BodyBytes) {
-			process.Out.Send(protocol.GroupAcceptors, &protocol.LinkReport{Padding: padding}) // the way of an Accept, also without multicast
+			m.out.Send(protocol.GroupAcceptors, &protocol.LinkReport{Padding: padding}) // the way of an Accept, also without multicast
 		}
 	}
 	g.sentAt = now
 	g.answered = g.answered[:0]
-	for _, id := range process.Voters.All().Members() {
+	for _, id := range m.Voters.All().Members() {
 		to := protocol.Peer{Role: protocol.RoleAcceptor, ID: id}
-		process.Out.SendTo(to, &protocol.Ping{Target: to, Token: g.Token, At: now})
+		m.out.SendTo(to, &protocol.Ping{Target: to, Token: g.Token, At: now})
 	}
 }
 

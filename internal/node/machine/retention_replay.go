@@ -1,4 +1,4 @@
-package retention
+package machine
 
 import (
 	"time"
@@ -21,26 +21,26 @@ const (
 	newServersWithin = time.Minute
 )
 
-// RefuseReplay answers a process that would replay a list with trims, batches or notes from its start, and reports whether
+// refuseReplay answers a process that would replay a list with trims, batches or notes from its start, and reports whether
 // the request is such a one. That process must fetch a checkpoint instead, so that a new learner prints no trimmed value.
-func (k *Keeper) RefuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
-	onlyAppends := k.cores.List.Front() == list.Front{} && !k.cores.List.HasBatches()
-	if a.Span.First != 1 || a.Target != k.cores.Self.Peer || onlyAppends || !k.cores.KeepsEntries() {
+func (m *Machine) refuseReplay(now protocol.Time, from protocol.Sender, a *protocol.Ask) bool {
+	onlyAppends := m.List.Front() == list.Front{} && !m.List.HasBatches()
+	if a.Span.First != 1 || a.Target != m.Self.Peer || onlyAppends || !m.KeepsEntries() {
 		return false
 	}
-	n := &k.newcomers
+	n := &m.retention.newcomers
 	if now >= n.endAt {
-		n.through = k.cores.List.Applied()
-		k.checkpoints.Request()
+		n.through = m.List.Applied()
+		m.RequestCheckpoint()
 	}
-	if k.checkpoints.Last() < n.through || now >= n.endAt {
+	if m.Checkpoints.Last() < n.through || now >= n.endAt {
 		n.endAt = now.Add(newcomersWithin)
 		if from.Role == protocol.RoleServer {
 			n.endAt = now.Add(newServersWithin)
 		}
 	}
-	if k.checkpoints.Last() >= n.through {
-		k.out.SendTo(from.Peer, &protocol.Trimmed{Trim: k.checkpoints.Last(), Applied: k.cores.List.Applied()})
+	if m.Checkpoints.Last() >= n.through {
+		m.out.SendTo(from.Peer, &protocol.Trimmed{Trim: m.Checkpoints.Last(), Applied: m.List.Applied()})
 	}
 	return true
 }
@@ -60,9 +60,8 @@ type lengthAt struct {
 // maxLengthMarks bounds the marks (rule 8). The log of a list that needs more holds only a small part of it.
 const maxLengthMarks = 256
 
-// Checkpointed must be called when a checkpoint is durable. length is that of its list.
-func (k *Keeper) Checkpointed(c *storage.Checkpoint, length uint64) {
-	o := &k.obsolete
+// checkpointed must be called when a checkpoint is durable. length is that of its list.
+func (o *obsolete) checkpointed(c *storage.Checkpoint, length uint64) {
 	recent := o.marks[max(len(o.marks)+1-maxLengthMarks, 0):]
 	o.marks = append(recent, lengthAt{instance: c.Applied, length: length})
 	for len(o.marks) > 0 && o.marks[0].length < c.Floor*protocol.ChunkEntries {
@@ -71,5 +70,5 @@ func (k *Keeper) Checkpointed(c *storage.Checkpoint, length uint64) {
 	}
 }
 
-// Trimmed reports whether the values of instance i are known to be trimmed from the last checkpoint.
-func (k *Keeper) Trimmed(i protocol.Instance) bool { return i <= k.obsolete.through }
+// trimmed reports whether the values of instance i are known to be trimmed from the last checkpoint.
+func (o *obsolete) trimmed(i protocol.Instance) bool { return i <= o.through }
