@@ -64,7 +64,7 @@ func TestAnImageDoesNotContinueInAnotherStore(t *testing.T) {
 		successor{cluster: 7, founding: 9, length: 10}.install(t, dir)
 		store, _, err := storage.Open(storage.Options{Dir: dir, Want: storage.Identity{Cluster: 7, Role: protocol.RoleServer, ID: 4}})
 		must(t, err)
-		w, err := store.BeginImage()
+		w, err := store.DB.BeginImage()
 		must(t, err)
 		must(t, w.Put(storage.Piece{Data: list.EncodePiece(nil, []byte(content)), Bytes: len(content)}))
 		must(t, errors.Join(w.Finish(5), store.Close(nil)))

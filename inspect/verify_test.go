@@ -146,7 +146,7 @@ func TestImagesStandForChunksThatAreDropped(t *testing.T) {
 	}
 	m.checkpoint()
 	for index := uint64(3000); index <= 5000; index += 2000 {
-		w, err := m.store.BeginImage()
+		w, err := m.store.DB.BeginImage()
 		must(t, err)
 		for n := range uint32(3) {
 			raw := []byte(strings.Repeat("state ", 100+int(n)))
@@ -226,7 +226,7 @@ func TestAnEmptyImageIsNotDamage(t *testing.T) {
 	m := newMaker(t, dir, 64<<10)
 	m.decide(m.values(10))
 	m.checkpoint()
-	image, err := m.store.BeginImage()
+	image, err := m.store.DB.BeginImage()
 	must(t, err)
 	must(t, image.Finish(10))
 	m.close()

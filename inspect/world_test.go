@@ -113,13 +113,13 @@ func (m *maker) checkpoint() {
 	}
 	for _, chunk := range m.list.TakeEntries() {
 		stored := storage.Chunk{Number: chunk.Number, Data: list.EncodeChunk(nil, chunk.Raw(nil))}
-		if in := m.store.Find(chunk.Entries); in != nil && chunk.Number%2 == 0 { // some of each kind
+		if in := m.store.DB.Find(chunk.Entries); in != nil && chunk.Number%2 == 0 { // some of each kind
 			in.Before, in.After = chunk.Frame()
 			stored = storage.Chunk{Number: chunk.Number, InLog: in}
 		}
 		c.Chunks = append(c.Chunks, stored)
 	}
-	must(m.t, m.store.Checkpoint(c))
+	must(m.t, m.store.DB.Checkpoint(c))
 	m.list.Checkpointed(c.ChunkCount)
 }
 

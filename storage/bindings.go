@@ -26,6 +26,9 @@ type knownPins struct {
 	all bindings
 }
 
+// open takes the bindings that were restored.
+func (k *knownPins) open(restored bindings) { k.all = restored }
+
 // check returns an error if pins contradict each other, or a known one.
 func (k *knownPins) check(pins []protocol.StoreBinding) error {
 	if len(pins) == 0 {

@@ -27,7 +27,7 @@ type Checkpoint struct {
 	Pins []protocol.StoreBinding
 	// Applied is the instance up to which Head has the list. The votes up to it are erased; the others remain in the log.
 	Applied protocol.Instance
-	// Decided holds the decisions applied since the last checkpoint, for Store.Decisions.
+	// Decided holds the decisions applied since the last checkpoint, for Reader.Decisions.
 	Decided []protocol.Decision
 	// Head is the head of the list at Applied, or nil for none. HeadEntries are not part of Head;
 	// they belong at its offset HeadTail.
@@ -56,7 +56,7 @@ type Chunk struct {
 	// Data is the result of list.EncodeChunk, and empty only if InLog is set. The store
 	// does not check it: the Raw bytes of a list.Chunk are accepted, and fail only when they are read.
 	Data []byte
-	// InLog, if not nil, is the result of Store.Find for the chunk.
+	// InLog, if not nil, is the result of Database.Find for the chunk.
 	InLog *InLog
 	// Room reports that the memory between the length and the capacity of Data is unused. If the
 	// checksum fits there, Data is not copied.
@@ -70,44 +70,44 @@ type Chunk struct {
 // segment. Commit may run concurrently. An error is permanent (rule 9). Checkpoint panics if
 // c.Covers, c.Applied or c.ChunkCount is behind the last checkpoint, if c.Covers is beyond
 // the durable log, if c.Promised or a pin is invalid, or if c.Pins contradicts an earlier pin.
-func (s *Store) Checkpoint(c Checkpoint) error {
-	if err := s.checkpoint(c); err != nil || c.Image == nil {
+func (d *Database) Checkpoint(c Checkpoint) error {
+	if err := d.checkpoint(c); err != nil || c.Image == nil {
 		return err
 	}
 	// What the image replaces is deleted last, in short transactions between which others get the lock.
-	return s.dropUnneeded()
+	return d.dropUnneeded()
 }
 
 // checkpoint takes the steps of Checkpoint that no other transaction may come between.
-func (s *Store) checkpoint(c Checkpoint) error {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
+func (d *Database) checkpoint(c Checkpoint) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.firstErr.get(); err != nil {
 		return err
 	}
-	p := s.planCheckpoint(c)
+	p := d.planCheckpoint(c)
 	// A crash among these transactions leaves extra chunks, which the previous checkpoint ignores.
-	rest, err := s.writeFullTransactions(c.Chunks)
+	rest, err := d.writeFullTransactions(c.Chunks)
 	if err != nil {
 		return err
 	}
 	// The commit point. A crash before it leaves the previous checkpoint, whose log is still whole.
 	doing := fmt.Sprintf("write the checkpoint at instance %s", c.Applied)
-	if err := s.update(doing, func(tx kv.Tx) error { return s.writeCheckpoint(tx, p, rest) }); err != nil {
+	if err := d.update(doing, func(tx kv.Tx) error { return d.writeCheckpoint(tx, p, rest) }); err != nil {
 		return err
 	}
 	// Only from here on may the store give up what the checkpoint replaces (rule 7): first in memory, then on disk.
-	s.checkpointed(p)
-	if replacesUnread := s.unread && c.Recovered; replacesUnread {
-		s.unread = false
-		if err := s.releaseJournal(); err != nil {
+	d.checkpointed(p)
+	if replacesUnread := d.unread && c.Recovered; replacesUnread {
+		d.unread = false
+		if err := d.releaseJournal(); err != nil {
 			return err
 		}
 	}
-	return s.dropFront("checkpoint")
+	return d.dropFront("checkpoint")
 }
 
-// plannedCheckpoint is a Checkpoint with what the store adds to it. It is valid while databaseMu stays locked.
+// plannedCheckpoint is a Checkpoint with what the store adds to it. It is valid while Database.mu stays locked.
 type plannedCheckpoint struct {
 	Checkpoint
 	next      state
@@ -117,30 +117,30 @@ type plannedCheckpoint struct {
 }
 
 // planCheckpoint determines what checkpoint c writes. It does not use the disk.
-func (s *Store) planCheckpoint(c Checkpoint) *plannedCheckpoint {
-	if end := s.log.End(); end.Less(c.Covers) {
+func (d *Database) planCheckpoint(c Checkpoint) *plannedCheckpoint {
+	if end := d.log.End(); end.Less(c.Covers) {
 		panic(fmt.Sprintf("storage: rule 7: a checkpoint covers the log up to %v, but it is durable up to %v only", c.Covers, end))
 	}
 	p := &plannedCheckpoint{Checkpoint: c}
-	p.next = s.nextState(&p.Checkpoint)
-	p.headInLog = s.findHead(&p.Checkpoint)
-	p.named, p.trims = s.images.prepare(&p.Checkpoint)
+	p.next = d.nextState(&p.Checkpoint)
+	p.headInLog = d.findHead(&p.Checkpoint)
+	p.named, p.trims = d.images.prepare(&p.Checkpoint)
 	return p
 }
 
 // writeCheckpoint fills the transaction of a checkpoint. chunks are those that no earlier transaction has taken.
-func (s *Store) writeCheckpoint(tx kv.Tx, p *plannedCheckpoint, chunks []Chunk) error {
-	if err := s.writeChunks(tx, chunks); err != nil {
+func (d *Database) writeCheckpoint(tx kv.Tx, p *plannedCheckpoint, chunks []Chunk) error {
+	if err := d.writeChunks(tx, chunks); err != nil {
 		return err
 	}
-	if s.metaDamaged.Swap(false) {
-		if err := s.rewriteMeta(tx, p.named); err != nil {
+	if d.metaDamaged.Swap(false) {
+		if err := d.files.rewriteMeta(tx, p.named); err != nil {
 			return err
 		}
 	}
 	if p.trims { // in the same transaction, so that a policy costs no further sync
-		trimmed := s.images.chunksBelow(tx, p.named.Kept, trimKeys, s.diskLow.Load())
-		if err := s.deleteChunks(tx, trimmed); err != nil {
+		trimmed := d.images.chunksBelow(tx, p.named.Kept, trimKeys, d.diskLow.Load())
+		if err := d.deleteChunks(tx, trimmed); err != nil {
 			return err
 		}
 	}
@@ -148,39 +148,39 @@ func (s *Store) writeCheckpoint(tx kv.Tx, p *plannedCheckpoint, chunks []Chunk) 
 }
 
 // checkpointed updates the store's memory for a checkpoint that is durable.
-func (s *Store) checkpointed(p *plannedCheckpoint) {
-	s.setLast(p.next)
-	s.pins.add(p.Pins)
-	s.front.setHead(p.headInLog)
-	s.decided.add(p.Decided, &s.votes) // first: it looks up the votes that the next step forgets
-	s.votes.forget(p.Applied, p.HeadEntries, s.decided.late, s.front.firstAllowed(s.log))
-	s.images.checkpointed(&p.Checkpoint, p.named)
+func (d *Database) checkpointed(p *plannedCheckpoint) {
+	d.setLast(p.next)
+	d.log.pins.add(p.Pins)
+	d.front.setHead(p.headInLog)
+	d.late = d.reader.decided.add(d.late, p.Decided, &d.log.votes) // first: it looks up the votes that the next step forgets
+	d.log.votes.forget(p.Applied, p.HeadEntries, d.late, d.front.firstAllowed(d.log.Log))
+	d.images.checkpointed(&p.Checkpoint, p.named)
 	saved := uint64(len(p.Head)) + chunkBytes(p.Chunks)
 	if p.headInLog == nil {
 		saved += uint64(protocol.ExtractBytes(p.HeadEntries))
 	}
-	s.counters.add(Stats{Checkpoints: 1, SavedBytes: saved})
+	d.counters.add(Stats{Checkpoints: 1, SavedBytes: saved})
 }
 
-// nextState returns the state that checkpoint c makes durable. The caller holds databaseMu.
-func (s *Store) nextState(c *Checkpoint) state {
+// nextState returns the state that checkpoint c makes durable. The caller holds mu.
+func (d *Database) nextState(c *Checkpoint) state {
 	next := c.state()
-	s.addHeadEntries(&next, c)
+	d.addHeadEntries(&next, c)
 	// The votes above Applied are only in the log, so a replay must begin before the oldest of them (rule 7).
-	next.Covers = s.votes.replayStart(c.Covers, c.Applied)
-	needsUnread := s.unread && !c.Recovered
+	next.Covers = d.log.votes.replayStart(c.Covers, c.Applied)
+	needsUnread := d.unread && !c.Recovered
 	if needsUnread { // the unread blocks may have the only copies of votes
-		s.keepUnread(&next)
+		d.keepUnread(&next)
 	}
-	next.recovering = s.last.recovering && !c.Recovered
+	next.recovering = d.last.recovering && !c.Recovered
 	// Rules 2 and 3. The last state counts too, because it may have come from records that never reached the log.
-	committed := s.votes.highestCommitted()
-	next.Promised = highestBallot(next.Promised, s.last.Promised, committed.promise)
-	next.Round = max(next.Round, s.last.Round, committed.round)
-	next.mustFollow(&s.last)
+	committed := d.log.votes.highestCommitted()
+	next.Promised = highestBallot(next.Promised, d.last.Promised, committed.promise)
+	next.Round = max(next.Round, d.last.Round, committed.round)
+	next.mustFollow(&d.last)
 	// A pin may be left out when its acceptor leaves the membership (rule 13), but never replaced.
 	_, malformed := decodeState(next.encode())
-	if err := cmp.Or(malformed, s.pins.check(next.bindings)); err != nil {
+	if err := cmp.Or(malformed, d.log.pins.check(next.bindings)); err != nil {
 		panic(fmt.Sprintf("storage: Open would refuse the checkpoint: %v", err))
 	}
 	return next
@@ -215,13 +215,13 @@ func (c *Checkpoint) state() state {
 }
 
 // addHeadEntries makes the length and checksum of the head in st cover the entries of c.
-func (s *Store) addHeadEntries(st *state, c *Checkpoint) {
+func (d *Database) addHeadEntries(st *state, c *Checkpoint) {
 	if len(c.HeadEntries) == 0 {
 		return // HeadTail need not be set
 	}
 	sum := crc.Of(c.Head[:c.HeadTail])
 	for _, x := range c.HeadEntries {
-		sum = s.Extend(sum, x.Instance, x.Block)
+		sum = d.Extend(sum, x.Instance, x.Block)
 		st.HeadLen += uint64(len(x.Block))
 	}
 	st.HeadSum = crc.Extend(sum, c.Head[c.HeadTail:])
@@ -244,11 +244,11 @@ const minHeadInLog = 64 << 10
 
 // findHead returns the head with references to its entries in the log, or nil if the
 // entries are short or not in the log.
-func (s *Store) findHead(c *Checkpoint) *InLog {
-	if protocol.ExtractBytes(c.HeadEntries) < s.shortHead {
+func (d *Database) findHead(c *Checkpoint) *InLog {
+	if protocol.ExtractBytes(c.HeadEntries) < d.shortHead {
 		return nil
 	}
-	v := s.Find(c.HeadEntries)
+	v := d.Find(c.HeadEntries)
 	if v != nil {
 		v.Before = c.Head[:c.HeadTail]
 		v.After = c.Head[c.HeadTail:]
@@ -289,26 +289,26 @@ func (c *Checkpoint) writeHead(tx kv.Tx, in *InLog) error {
 
 // PutChunks makes chunks fetched from a peer durable before the checkpoint whose head needs them.
 // Existing chunks are kept. An error is permanent (rule 9).
-func (s *Store) PutChunks(chunks []Chunk) error {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
+func (d *Database) PutChunks(chunks []Chunk) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if len(chunks) == 0 {
-		return s.firstErr.get()
+		return d.firstErr.get()
 	}
-	last, err := s.writeFullTransactions(chunks)
+	last, err := d.writeFullTransactions(chunks)
 	if err == nil {
-		err = s.commitChunks(last)
+		err = d.commitChunks(last)
 	}
 	if err == nil {
-		s.counters.add(Stats{SavedBytes: chunkBytes(chunks)})
+		d.counters.add(Stats{SavedBytes: chunkBytes(chunks)})
 	}
 	return err
 }
 
 // commitChunks writes at least one chunk, in a transaction of its own. An error is permanent.
-func (s *Store) commitChunks(chunks []Chunk) error {
+func (d *Database) commitChunks(chunks []Chunk) error {
 	doing := fmt.Sprintf("write %d chunks from number %d on", len(chunks), chunks[0].Number)
-	return s.update(doing, func(tx kv.Tx) error { return s.writeChunks(tx, chunks) })
+	return d.update(doing, func(tx kv.Tx) error { return d.writeChunks(tx, chunks) })
 }
 
 // defaultTransactionBytes limits the size of the chunks in one transaction; the last one may
@@ -322,16 +322,16 @@ const checkpointFactor = 4
 
 // writeFullTransactions writes chunks in transactions of checkpointFactor times the usual size until the rest fits into
 // one, and returns the rest. Chunks never change, so it is safe to store them before the head that needs them.
-func (s *Store) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) {
+func (d *Database) writeFullTransactions(chunks []Chunk) (last []Chunk, err error) {
 	first, size := 0, 0
 	for n, c := range chunks {
 		size += len(c.Data)
-		hasRoom := size/checkpointFactor < s.transactionBytes
+		hasRoom := size/checkpointFactor < d.transactionBytes
 		isLast := n+1 == len(chunks)
 		if hasRoom || isLast {
 			continue
 		}
-		if err := s.commitChunks(chunks[first : n+1]); err != nil {
+		if err := d.commitChunks(chunks[first : n+1]); err != nil {
 			return nil, err
 		}
 		first, size = n+1, 0

@@ -15,7 +15,7 @@ import (
 // ends the recovery of a salvaged store, so with a Checkpointer, leave Options.Salvage unset.
 //
 // Two further calls are optional, and left to the caller: Store.SyncEnd, so that a start notices a log that a faulty
-// disk has cut short, and Store.ReleaseSpace, which returns the space of a trimmed list.
+// disk has cut short, and Database.ReleaseSpace, which returns the space of a trimmed list.
 type Checkpointer struct {
 	store *Store
 	list  *list.State
@@ -43,10 +43,9 @@ const (
 // must not be SessionsOnly. pins must be the very table that is Config.Pins in each core, and
 // not nil: a checkpoint erases the bindings that the table lacks (rule 10).
 func NewCheckpointer(s *Store, l *list.State, pins *protocol.StoreBindings) *Checkpointer {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
+	last := s.DB.lastState()
 	return &Checkpointer{
-		store: s, list: l, pins: pins, applied: s.last.Applied, segment: s.last.Covers.Segment,
+		store: s, list: l, pins: pins, applied: last.Applied, segment: last.Covers.Segment,
 		fetcher: fetch.NewFetcher(fetch.FetcherConfig{Window: answerBytes}),
 	}
 }
@@ -82,7 +81,7 @@ func (c *Checkpointer) write(l *list.State) error {
 	covers := c.store.Covered()
 	c.applied = l.Applied()
 	c.segment = covers.Segment
-	return c.store.Checkpoint(Checkpoint{
+	return c.store.DB.Checkpoint(Checkpoint{
 		Covers:     covers,
 		Pins:       c.pins.List(),
 		Applied:    l.Applied(),
@@ -99,7 +98,7 @@ func (c *Checkpointer) Step(now protocol.Time, from protocol.Sender, m protocol.
 	case *protocol.Piece:
 		c.fetcher.Step(now, from, m, out)
 	case *protocol.Fetch:
-		if id := c.store.identity; m.Target == (protocol.Peer{Role: id.Role, ID: id.ID}) {
+		if id := c.store.Identity(); m.Target == (protocol.Peer{Role: id.Role, ID: id.ID}) {
 			c.serve(now, from.Peer, m, out)
 		}
 	}
@@ -122,7 +121,7 @@ func (c *Checkpointer) blob(now protocol.Time, m *protocol.Fetch) (fetch.Offer, 
 	case protocol.BlobChunk:
 		return c.parts.Get(m, func() ([]byte, error) { return c.store.Chunk(m.Number) })
 	case protocol.BlobHead:
-		number, data, err := c.heads.Get(c.store.Head, m.Number, now)
+		number, data, err := c.heads.Get(c.store.Reader.Head, m.Number, now)
 		return fetch.NewOffer(m.Kind, number, data), err
 	}
 	return fetch.NewOffer(m.Kind, m.Number, nil), nil // there are no images
@@ -192,7 +191,7 @@ func (c *Checkpointer) receive(now protocol.Time, out *protocol.Output) (err err
 		chunks = append(chunks, NewChunk(blob.Number, blob.Data, raw))
 	}
 	// Chunks are decided and never change, so they may be stored before their head.
-	return c.store.PutChunks(chunks)
+	return c.store.DB.PutChunks(chunks)
 }
 
 // install makes the fetched list durable, and only then replaces the one in memory.

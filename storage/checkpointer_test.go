@@ -161,7 +161,7 @@ func TestACheckpointIsDueAfterDecisionsOrRepeatedVotes(t *testing.T) {
 		}
 	}
 	segments := store.Covered().Segment
-	if kept := segments - store.last.Covers.Segment; writes == 0 || uint64(writes) > segments/dueSegments || kept > dueSegments+1 {
+	if kept := segments - store.DB.last.Covers.Segment; writes == 0 || uint64(writes) > segments/dueSegments || kept > dueSegments+1 {
 		t.Errorf("%d checkpoints for %d segments, of which %d are kept", writes, segments, kept)
 	}
 }
@@ -205,7 +205,7 @@ func TestACatchUpSkipsTrimmedChunks(t *testing.T) {
 	x.peer.list.Apply(21, protocol.Value{}.AppendRetain(&protocol.Retain{Before: 3 * protocol.ChunkEntries}), new(protocol.Effects))
 	must(t, x.peer.Write())
 	x.complete(t)
-	if floor := x.behind.Checkpointer.store.Images().Kept; floor == 0 {
+	if floor := x.behind.Checkpointer.store.DB.Images().Kept; floor == 0 {
 		t.Error("no chunk was trimmed")
 	}
 }
@@ -253,9 +253,9 @@ func TestAnInstallWaitsForDeliveredDecisions(t *testing.T) {
 func TestAPeersInvalidPartIsNotStored(t *testing.T) {
 	for name, spoil := range map[string]func(*Store) error{
 		"head": func(s *Store) error {
-			return s.Checkpoint(Checkpoint{Covers: s.Covered(), Applied: 20, Head: []byte("raw"), ChunkCount: 5})
+			return s.DB.Checkpoint(Checkpoint{Covers: s.Covered(), Applied: 20, Head: []byte("raw"), ChunkCount: 5})
 		},
-		"chunk": func(s *Store) error { return s.ReplaceChunk(Chunk{Number: 3, Data: []byte("raw")}) },
+		"chunk": func(s *Store) error { return s.DB.ReplaceChunk(Chunk{Number: 3, Data: []byte("raw")}) },
 	} {
 		x := newTransfer(t)
 		must(t, spoil(x.peer.Checkpointer.store))

@@ -20,8 +20,8 @@ func TestAChunkThatIsNotCachedIsNotReadPageByPage(t *testing.T) {
 	must(t, err)
 	defer s.Close(nil)
 	want := bytes.Repeat([]byte("data"), 2<<20)
-	must(t, s.PutChunks([]Chunk{{Data: want}}))
-	s.Evict()
+	must(t, s.DB.PutChunks([]Chunk{{Data: want}}))
+	s.Reader.Evict()
 
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -39,10 +39,10 @@ func TestAChunkThatIsCutOffIsDamageAndDoesNotEndTheStore(t *testing.T) {
 	must(t, err)
 	defer s.Close(nil)
 	for n, size := range []int{1, 1, 1, 2 << 20} { // the small ones leave free pages for the tree, before the long one
-		must(t, s.PutChunks([]Chunk{{Number: uint64(n), Data: make([]byte, size)}}))
+		must(t, s.DB.PutChunks([]Chunk{{Number: uint64(n), Data: make([]byte, size)}}))
 	}
-	must(t, s.PutChunks([]Chunk{{Number: 4, Data: []byte{1}}}))
-	must(t, os.Truncate(s.dbPath, 1<<20))
+	must(t, s.DB.PutChunks([]Chunk{{Number: 4, Data: []byte{1}}}))
+	must(t, os.Truncate(s.files.dbPath, 1<<20))
 	_, err = s.Chunk(3)
 	if damage, ok := errors.AsType[*Damage](err); !ok || damage.Structure {
 		t.Errorf("%v, want damage to the chunk alone", err)
@@ -69,7 +69,7 @@ func withLongChunks(t *testing.T) *Store {
 	s, _, err := Open(Options{Dir: dir, Init: true, Want: Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1}})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close(nil)) })
-	s.SetIndexing(true)
+	s.DB.SetIndexing(true)
 	var closed list.Closed
 	var batch Batch
 	for i := range protocol.Instance(64) {
@@ -79,12 +79,12 @@ func withLongChunks(t *testing.T) *Store {
 		closed.Entries = append(closed.Entries, protocol.Extract{Instance: i + 1, Count: 16, Block: v.Vote.Value})
 	}
 	must(t, s.Commit(&batch))
-	inLog := s.Find(closed.Entries)
+	inLog := s.DB.Find(closed.Entries)
 	inLog.Before, inLog.After = closed.Frame()
 	data := append(closed.Raw(bytes.Clone(inLog.Before)), inLog.After...)
 	chunks := []Chunk{{InLog: inLog}, {Number: 1, Data: data}, {Number: 2, Data: data}}
-	must(t, s.Checkpoint(Checkpoint{Covers: s.Covered(), Applied: 64, Chunks: chunks}))
-	s.Evict()
+	must(t, s.DB.Checkpoint(Checkpoint{Covers: s.Covered(), Applied: 64, Chunks: chunks}))
+	s.Reader.Evict()
 	return s
 }
 
@@ -93,12 +93,12 @@ func TestAReaderOfSectionsLoadsOnlyWhatItReads(t *testing.T) {
 	s := withLongChunks(t)
 	_, err := s.Chunk(2) // this read has the read-ahead, and must turn it off again
 	must(t, err)
-	s.Evict()
+	s.Reader.Evict()
 	for chunk, place := range []string{"log", "database"} {
 		var read int64
 		loaded := loadedBy(t, func() {
 			for at := (section.Place{Chunk: uint64(chunk), Ahead: 100}); at.Skip < 400; {
-				found := s.ReadSections(at, func(s section.Section) bool {
+				found := s.Reader.ReadSections(at, func(s section.Section) bool {
 					at.Skip += s.Entries
 					read += int64(len(s.Block))
 					return true
@@ -120,10 +120,12 @@ func TestASectionOfAShortChunkIsNotReadAhead(t *testing.T) {
 	for n := range uint64(300) {
 		chunks = append(chunks, textChunk(3+n, list.Encoding{}))
 	}
-	must(t, s.PutChunks(chunks))
-	s.Evict()
+	must(t, s.DB.PutChunks(chunks))
+	s.Reader.Evict()
 	found := false
-	loaded := loadedBy(t, func() { found = s.ReadSections(section.Place{Chunk: 50}, func(section.Section) bool { return false }) })
+	loaded := loadedBy(t, func() {
+		found = s.Reader.ReadSections(section.Place{Chunk: 50}, func(section.Section) bool { return false })
+	})
 	if !found || loaded > 200<<10 {
 		t.Errorf("found: %t; %d bytes were loaded for a chunk of %d", found, loaded, len(chunks[0].Data))
 	}

@@ -4,7 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"paxos/vfs"
 	"paxos/wal"
 )
 
@@ -19,9 +18,9 @@ type Stats struct {
 }
 
 // counters counts the work of the database since Open. It is safe for concurrent
-// use, and does not need Store.databaseMu, so its readers never wait for the disk.
+// use, and does not need Database.mu, so its readers never wait for the disk.
 type counters struct {
-	updateSteps  atomic.Uint64 // beginnings and ends of transactions; changed only with Store.databaseMu held
+	updateSteps  atomic.Uint64 // beginnings and ends of transactions; changed only with Database.mu held
 	sectionsRead atomic.Uint64 // calls of ReadSections that have found their section
 
 	mu               sync.Mutex // guards the fields below
@@ -70,24 +69,14 @@ func (c *counters) takeEviction() bool {
 func (s *Store) Stats() Stats {
 	st := s.counters.read()
 	st.Log = s.log.Stats()
-	if size, err := s.db.Size(); err == nil { // DatabaseBytes stays 0 on error
+	if size, err := s.Reader.db.Size(); err == nil { // DatabaseBytes stays 0 on error
 		st.DatabaseBytes = size
 	}
 	return st
 }
 
 // DatabaseProgress returns the number of transactions that have ended, and whether another one runs. It never waits for the disk.
-func (s *Store) DatabaseProgress() (done uint64, pending bool) {
-	steps := s.counters.updateSteps.Load()
+func (d *Database) DatabaseProgress() (done uint64, pending bool) {
+	steps := d.counters.updateSteps.Load()
 	return steps / 2, steps%2 == 1
-}
-
-// EvictDatabase drops the database from the kernel's cache, if it has grown by evictBytes since the last
-// time. It is for a database that grows quickly: the next chunks then get the same memory, which
-// costs far less than finding more. It does nothing if sections were read meanwhile, because their readers need the cache.
-func (s *Store) EvictDatabase() {
-	due := s.counters.takeEviction()
-	if e, ok := s.fs.(vfs.Evicter); ok && due {
-		e.Evict(s.dbPath)
-	}
 }

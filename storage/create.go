@@ -76,32 +76,33 @@ func fill(o Options, id Identity, covers Position, c Contents) (err error) {
 			return err
 		}
 	}
-	if s.db, err = o.OpenDB(s.dbPath, false); err != nil {
+	if err := s.Reader.open(o.OpenDB); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, s.db.Close()) }()
+	defer func() { err = errors.Join(err, s.release()) }()
+	db := s.Reader.db
 	first := Checkpoint{Covers: covers, Applied: c.Applied, Head: c.Head, ChunkCount: c.ChunkCount, Floor: c.Floor}
 	named := Images{Kept: c.Floor}
 	if c.Image.Index > 0 {
-		if first.Image, err = s.fillImage(c); err != nil {
+		if first.Image, err = fillImage(s.DB, c); err != nil {
 			return err
 		}
 		named = first.Image.install(c.Image.Index, named, c.ChunkCount)
 	}
-	if err := s.fillChunks(c, named.Kept); err != nil {
+	if err := fillChunks(db, c, named.Kept); err != nil {
 		return err
 	}
 	st := first.state()
-	if err := s.db.Update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) }); err != nil {
+	if err := db.Update(func(tx kv.Tx) error { return first.write(tx, &st, nil, named) }); err != nil {
 		return err
 	}
 	// A damaged meta page undoes the last transaction, and no log could bring this list back.
-	return s.db.Update(func(kv.Tx) error { return nil })
+	return db.Update(func(kv.Tx) error { return nil })
 }
 
 // fillImage writes all pieces of the image. The image is named later.
-func (s *Store) fillImage(c Contents) (*ImageWriter, error) {
-	w, err := s.BeginImage()
+func fillImage(d *Database, c Contents) (*ImageWriter, error) {
+	w, err := d.BeginImage()
 	for n := uint32(0); err == nil && n < c.Image.Pieces; n++ {
 		var p Piece
 		if p, err = c.Piece(n); err == nil {
@@ -114,9 +115,9 @@ func (s *Store) fillImage(c Contents) (*ImageWriter, error) {
 	return w, err
 }
 
-func (s *Store) fillChunks(c Contents, from uint64) error {
+func fillChunks(db kv.DB, c Contents, from uint64) error {
 	for n := from; n < c.ChunkCount; {
-		err := s.db.Update(func(tx kv.Tx) error {
+		err := db.Update(func(tx kv.Tx) error {
 			for size := 0; n < c.ChunkCount && size < checkpointFactor*defaultTransactionBytes; n++ {
 				data, err := c.Chunk(n)
 				if err != nil {

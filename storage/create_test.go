@@ -48,12 +48,12 @@ func TestACreatedStoreHasTheImageInPlaceOfTheFirstChunks(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.store.Close(nil)
-	named := w.store.Images()
+	named := w.store.DB.Images()
 	if named.Newest.Index != imageContents().Image.Index || named.Kept != 3 || named.Before != (Image{}) || w.leftovers() != 0 {
 		t.Errorf("images %+v, %d leftovers", named, w.leftovers())
 	}
 	for _, p := range piecesOf(bigImage) {
-		if data, err := w.store.ImagePiece(named.Newest.Generation, p.Number); err != nil || !bytes.Equal(data, p.Data) {
+		if data, err := w.store.Reader.ImagePiece(named.Newest.Generation, p.Number); err != nil || !bytes.Equal(data, p.Data) {
 			t.Errorf("piece %d: %d bytes, %v", p.Number, len(data), err)
 		}
 	}
@@ -174,14 +174,14 @@ func interrupted(t *testing.T, n int, c Contents, arm func(w *world, n int) func
 	switch {
 	case errors.Is(err, ErrNotFormatted) && failed != nil:
 		r, err = w.open(true)
-		if err == nil && r.Head == nil && w.store.last.ChunkCount == 0 {
+		if err == nil && r.Head == nil && w.store.DB.last.ChunkCount == 0 {
 			must(t, w.store.Close(nil)) // nothing was written yet: row 1 or 2 of the table
 		} else if !errors.Is(err, ErrCorrupt) {
 			t.Errorf("with --init: %v", err)
 		}
 	case err != nil:
 		t.Errorf("after %v: %v", failed, err)
-	case string(r.Head) != "head at 40" || r.Applied != 40 || w.store.Images().Newest.Index != c.Image.Index:
+	case string(r.Head) != "head at 40" || r.Applied != 40 || w.store.DB.Images().Newest.Index != c.Image.Index:
 		t.Errorf("incomplete list: applied %s, head %q", r.Applied, r.Head)
 	default:
 		must(t, w.store.Close(nil))

@@ -65,56 +65,56 @@ func IsDamage(err error) bool { return errors.As(err, new(*Damage)) }
 var errMissing = errors.New("missing")
 
 // viewPart is view for a read of one part.
-func (s *Store) viewPart(p Part, doing string, read func(kv.Tx) error) error {
-	if s.onDamage == nil {
-		return s.view(doing, read)
+func (r *Reader) viewPart(p Part, doing string, read func(kv.Tx) error) error {
+	if r.onDamage == nil {
+		return r.view(doing, read)
 	}
-	if err := s.firstErr.get(); err != nil {
+	if err := r.firstErr.get(); err != nil {
 		return err
 	}
-	return s.partError(p, doing, s.tryView(read))
+	return r.partError(p, doing, r.tryView(read))
 }
 
 // partError reports the error of a read of one part as Damage, or ends the store with it.
-func (s *Store) partError(p Part, doing string, err error) error {
+func (r *Reader) partError(p Part, doing string, err error) error {
 	switch err = classify(err); {
 	case err == nil:
 		return nil
 	case vfs.TooManyFiles(err): // the scrubber must not end a store that nothing else has failed to read
 		return fmt.Errorf("%s: %w", doing, err)
-	case !errors.Is(err, ErrCorrupt), s.onDamage == nil:
-		return s.firstErr.fail(doing, err)
+	case !errors.Is(err, ErrCorrupt), r.onDamage == nil:
+		return r.firstErr.fail(doing, err)
 	}
-	s.votes.distrust() // other votes may be in the same damaged block
-	d := &Damage{Part: p, Structure: errors.Is(err, kv.ErrCorrupt) || errors.Is(err, errMissing), Err: fmt.Errorf("%s: %w", doing, err)}
-	s.onDamage(d)
-	return d
+	r.log.votes.distrust() // other votes may be in the same damaged block
+	damage := &Damage{Part: p, Structure: errors.Is(err, kv.ErrCorrupt) || errors.Is(err, errMissing), Err: fmt.Errorf("%s: %w", doing, err)}
+	r.onDamage(damage)
+	return damage
 }
 
 // Check reads a part. It returns nil if the part is intact, or the store does not need it.
-func (s *Store) Check(p Part) (err error) {
+func (d *Database) Check(p Part) (err error) {
 	switch p.Kind {
 	case PartChunk:
-		_, err = s.Chunk(p.Number)
+		_, err = d.reader.ChunkInto(nil, p.Number)
 	case PartImage:
-		named := s.Images()
+		named := d.Images()
 		for _, image := range []Image{named.Newest, named.Before} {
 			if uint64(image.Generation) == p.Number {
-				err = s.checkPieces(image)
+				err = d.reader.checkPieces(image)
 			}
 		}
 		if err == nil {
-			_, err = s.ImagePiece(uint32(p.Number), DigestsPiece)
+			_, err = d.reader.ImagePiece(uint32(p.Number), DigestsPiece)
 		}
 	default:
-		err = s.CheckCheckpoint()
+		err = d.CheckCheckpoint()
 	}
 	return err
 }
 
-func (s *Store) checkPieces(image Image) error {
+func (r *Reader) checkPieces(image Image) error {
 	for n := range image.Pieces {
-		if _, err := s.ImagePiece(image.Generation, n); err != nil {
+		if _, err := r.ImagePiece(image.Generation, n); err != nil {
 			return err
 		}
 	}
@@ -124,64 +124,64 @@ func (s *Store) checkPieces(image Image) error {
 // CheckCheckpoint reads what the next Open would read, and returns the damage for which Open
 // would refuse the store or lose votes. The next checkpoint after that copies all that it needs.
 // It also deletes damaged indexes of chunks, and reports them once.
-func (s *Store) CheckCheckpoint() error {
-	if err := s.checkPages(); err != nil { // first: a transaction needs them
+func (d *Database) CheckCheckpoint() error {
+	if err := d.reader.checkPages(); err != nil { // first: a transaction needs them
 		return err
 	}
-	indexes := s.checkIndexes()
-	err := s.viewPart(Part{Kind: PartCheckpoint}, "check the checkpoint", func(tx kv.Tx) error {
-		if err := s.checkIdentity(tx); err != nil {
+	indexes := d.checkIndexes()
+	err := d.reader.viewPart(Part{Kind: PartCheckpoint}, "check the checkpoint", func(tx kv.Tx) error {
+		if err := d.files.checkIdentity(tx); err != nil {
 			return err
 		}
-		st, _, err := s.readState(tx)
+		st, _, err := d.files.readState(tx)
 		if err != nil {
 			return err
 		}
-		if _, err := s.readImages(tx); err != nil {
+		if _, err := d.files.readImages(tx); err != nil {
 			return err
 		}
-		if err := s.eachReference(tx, func(_, _ uint64) error { return nil }); err != nil {
+		if err := d.files.eachReference(tx, func(_, _ uint64) error { return nil }); err != nil {
 			return fmt.Errorf("%w: %w", kv.ErrCorrupt, err) // no checkpoint writes these again
 		}
 		from := st.Covers
-		if from.Less(s.salvagedAt) { // only the end of the recovery replaces what is before it
-			from = s.salvagedAt
+		if from.Less(d.salvagedAt) { // only the end of the recovery replaces what is before it
+			from = d.salvagedAt
 		}
-		err = classify(s.checkLog(from, func(Position, uint8, []byte) error { return nil }, nil))
+		err = classify(d.reader.checkLog(from, func(Position, uint8, []byte) error { return nil }, nil))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		// The damage may be in the header, which a replay reads wherever it begins in the segment.
-		if errors.Is(err, ErrCorrupt) && from.Segment == s.log.End().Segment {
-			s.log.LeaveSegment()
+		if errors.Is(err, ErrCorrupt) && from.Segment == d.log.End().Segment {
+			d.log.LeaveSegment()
 		}
 		return err
 	})
 	if err != nil {
-		s.metaDamaged.Store(true)
+		d.metaDamaged.Store(true)
 	}
 	return cmp.Or(err, indexes)
 }
 
 // checkPages checks the pages of the database that hold no values.
-func (s *Store) checkPages() error {
-	db, ok := s.db.(kv.Checker)
-	if err := s.firstErr.get(); !ok || err != nil {
+func (r *Reader) checkPages() error {
+	db, ok := r.db.(kv.Checker)
+	if err := r.firstErr.get(); !ok || err != nil {
 		return err
 	}
 	repaired, err := db.Check()
-	if err == nil && repaired != nil && s.onDamage != nil { // so that it is logged and counted like other repairs
+	if err == nil && repaired != nil && r.onDamage != nil { // so that it is logged and counted like other repairs
 		err = fmt.Errorf("%w: %w", ErrCorrupt, repaired)
 	}
-	return s.partError(Part{Kind: PartCheckpoint}, "check the database", err)
+	return r.partError(Part{Kind: PartCheckpoint}, "check the database", err)
 }
 
 // checkLog replays the durable batches after a position, while further ones are written. The
 // error is fs.ErrNotExist, and shows nothing, if a spare file was renamed while the folder was listed.
-func (s *Store) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap)) error {
-	log := logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity)
+func (r *Reader) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap)) error {
+	log := logOptions(Options{FS: r.files.fs, Dir: r.files.dir}, r.files.identity)
 	log.OnGap = onGap
-	end := s.log.End()
+	end := r.log.End()
 	report, err := wal.Check(log, from, func(at Position, typ uint8, payload []byte) error {
 		if end.Less(at) {
 			return errEnough
@@ -192,7 +192,7 @@ func (s *Store) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap)) 
 	case !report.End.Less(end): // what follows is being written, and may look damaged
 		return nil
 	case err == nil:
-		return fmt.Errorf("%w: %s: the log ends at %v, but was written up to %v", ErrCorrupt, wal.SegmentPath(s.logDir(), end.Segment), report.End, end)
+		return fmt.Errorf("%w: %s: the log ends at %v, but was written up to %v", ErrCorrupt, wal.SegmentPath(r.files.logDir(), end.Segment), report.End, end)
 	}
 	return err
 }
@@ -210,69 +210,69 @@ func (f *storeFiles) rewriteMeta(tx kv.Tx, named Images) error {
 // ReplaceChunk overwrites a damaged chunk with an intact copy, which the caller
 // has verified. It does nothing if an image has replaced the chunk. An error is permanent (rule 9).
 // The copy goes to the database; damaged bytes in the log stay there until their segment is dropped.
-func (s *Store) ReplaceChunk(c Chunk) error {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	err := s.update(fmt.Sprintf("replace the damaged chunk %d", c.Number), func(tx kv.Tx) error {
+func (d *Database) ReplaceChunk(c Chunk) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	err := d.update(fmt.Sprintf("replace the damaged chunk %d", c.Number), func(tx kv.Tx) error {
 		key := NumberKey(c.Number)
 		if tx.Get(BucketChunks, key) == nil {
 			return nil
 		}
-		if _, err := s.front.references.drop(tx, s.storeFiles, key); err != nil {
+		if _, err := d.front.references.drop(tx, d.files, key); err != nil {
 			return err
 		}
-		return s.writeChunk(tx, c)
+		return d.writeChunk(tx, c)
 	})
 	if err != nil {
 		return err
 	}
-	return s.dropFront("repair")
+	return d.dropFront("repair")
 }
 
 // Shed gives up a damaged chunk or image if the store's other images make it unnecessary, and
 // reports whether the store no longer needs it. An error is permanent (rule 9).
-func (s *Store) Shed(p Part) (shed bool, err error) {
-	if err := s.checkReplacement(p); IsDamage(err) {
+func (d *Database) Shed(p Part) (shed bool, err error) {
+	if err := d.checkReplacement(p); IsDamage(err) {
 		return false, nil
 	} else if err != nil {
 		return false, err
 	}
-	if shed, err = s.unname(p); !shed || err != nil {
+	if shed, err = d.unname(p); !shed || err != nil {
 		return false, err
 	}
-	return true, s.dropUnneeded()
+	return true, d.dropUnneeded()
 }
 
 // checkReplacement reads what would replace a part, if Shed would delete data that may be intact.
-func (s *Store) checkReplacement(p Part) error {
-	named := s.Images()
-	chunks := s.ChunkCount()
+func (d *Database) checkReplacement(p Part) error {
+	named := d.Images()
+	chunks := d.ChunkCount()
 	rest, ok := named.without(p, chunks)
 	if !ok || rest == named {
 		return nil
 	}
 	// With a chunk, the chunks before it go, too. An image may be intact if it only cannot be read.
 	if p.Kind == PartImage {
-		if err := s.Check(p); IsDamage(err) && !diskread.IsBadBlock(err) {
+		if err := d.Check(p); IsDamage(err) && !diskread.IsBadBlock(err) {
 			return nil
 		}
 	}
 	for n := rest.Newest.Front(chunks); n < named.Newest.Front(chunks); n++ {
-		if _, err := s.Chunk(n); err != nil {
+		if _, err := d.reader.ChunkInto(nil, n); err != nil {
 			return err
 		}
 	}
-	return s.checkPieces(rest.Newest)
+	return d.reader.checkPieces(rest.Newest)
 }
 
-func (s *Store) unname(p Part) (bool, error) {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	named, ok := s.Images().without(p, s.last.ChunkCount)
-	if !ok || named == s.Images() {
+func (d *Database) unname(p Part) (bool, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	named, ok := d.Images().without(p, d.last.ChunkCount)
+	if !ok || named == d.Images() {
 		return ok, nil
 	}
-	return true, s.setImages("give up the damaged "+p.String(), named)
+	return true, d.setImages("give up the damaged "+p.String(), named)
 }
 
 // without returns images that do not need a part, if that leaves no gap in a list of that many chunks.
@@ -302,7 +302,7 @@ func (i Images) reaches(index uint64) bool { return index/protocol.ChunkEntries 
 // Adopt is Finish for the image of a peer, which was fetched in place of a damaged part. If it is not
 // the newest one, it becomes the older image, to which Shed can go back. An error is permanent (rule 9).
 func (w *ImageWriter) Adopt(index uint64) error {
-	return w.finish(index, func(image Image, named Images) Images {
+	return w.finish(index, func(image Image, named Images, _ uint64) Images {
 		switch {
 		case image.Index > named.Newest.Index: // Kept stays: the image that this one replaces may be damaged
 			named.Newest, named.Before = image, named.Newest

@@ -35,7 +35,7 @@ func TestADamagedChunkFailsAloneUntilItIsReplaced(t *testing.T) {
 	if !w.chunkThere(t, 1) {
 		t.Error("another chunk is missing")
 	}
-	must(t, w.store.ReplaceChunk(chunksOf([]uint64{2})[0]))
+	must(t, w.store.DB.ReplaceChunk(chunksOf([]uint64{2})[0]))
 	w.powerCut()
 	reopened(t, w)
 	must(t, w.checkChunks())
@@ -58,10 +58,10 @@ func TestAChunkInTheLogIsReplacedByOneInTheDatabase(t *testing.T) {
 	if _, err := w.store.Chunk(4); !IsDamage(err) {
 		t.Fatalf("read the damaged chunk: %v", err)
 	}
-	if w.store.Find([]protocol.Extract{{Instance: 2, Block: vote(5, 2).Vote.Value}}) != nil {
+	if w.store.DB.Find([]protocol.Extract{{Instance: 2, Block: vote(5, 2).Vote.Value}}) != nil {
 		t.Error("a new reference may point into the damaged log")
 	}
-	must(t, w.store.ReplaceChunk(Chunk{Number: 4, Data: w.reference.chunks[4]}))
+	must(t, w.store.DB.ReplaceChunk(Chunk{Number: 4, Data: w.reference.chunks[4]}))
 	must(t, w.checkChunks())
 }
 
@@ -76,16 +76,16 @@ func TestACheckpointRepairsWhatTheNextStartWouldRead(t *testing.T) {
 			w, _ := withChunks(t)
 			w.mark = w.store.Covered().Offset
 			must(t, w.commit(binding(2)))
-			must(t, w.store.CheckCheckpoint())
+			must(t, w.store.DB.CheckCheckpoint())
 			damage(t, w)
-			if err := w.store.CheckCheckpoint(); !IsDamage(err) {
+			if err := w.store.DB.CheckCheckpoint(); !IsDamage(err) {
 				t.Fatalf("the check returned %v", err)
 			}
 			must(t, w.commit(binding(2)))
 			c := w.freeze(1)
 			c.ChunkCount = 4
 			must(t, w.save(c))
-			must(t, w.store.CheckCheckpoint())
+			must(t, w.store.DB.CheckCheckpoint())
 			must(t, w.matchReference(reopened(t, w)))
 		})
 	}
@@ -120,22 +120,22 @@ func TestAPeersImageReplacesTheOnlyOne(t *testing.T) {
 	w, _ := withChunks(t)
 	w.finishImage(t, 2*protocol.ChunkEntries)
 	damaged := Part{PartImage, uint64(w.finishImage(t, 3*protocol.ChunkEntries).Generation)}
-	_, err := w.store.Shed(Part{PartImage, uint64(w.store.Images().Before.Generation)})
+	_, err := w.store.DB.Shed(Part{PartImage, uint64(w.store.DB.Images().Before.Generation)})
 	must(t, err)
-	if shed, err := w.store.Shed(damaged); shed || err != nil {
+	if shed, err := w.store.DB.Shed(damaged); shed || err != nil {
 		t.Fatalf("shed without a replacement: %v, %v", shed, err)
 	}
 	const index = 2*protocol.ChunkEntries + 1
 	fetched, err := w.writeImage(index)
 	must(t, err)
 	must(t, fetched.Adopt(index))
-	if shed, err := w.store.Shed(damaged); !shed || err != nil {
+	if shed, err := w.store.DB.Shed(damaged); !shed || err != nil {
 		t.Fatalf("shed with a replacement: %v, %v", shed, err)
 	}
 	w.powerCut()
 	reopened(t, w)
-	image := w.store.Images().Newest
-	if piece, err := w.store.ImagePiece(image.Generation, 0); image.Index != index || !bytes.Equal(piece, piecesOf(index)[0].Data) {
+	image := w.store.DB.Images().Newest
+	if piece, err := w.store.Reader.ImagePiece(image.Generation, 0); image.Index != index || !bytes.Equal(piece, piecesOf(index)[0].Data) {
 		t.Errorf("image %+v, first piece %x, %v", image, piece, err)
 	}
 }
@@ -158,7 +158,7 @@ func TestAChunkIsNotShedForADamagedImage(t *testing.T) {
 	image := w.finishImage(t, 3*protocol.ChunkEntries)
 	for _, intact := range []bool{false, true} {
 		damageValue(BucketImages, PieceKey(image.Generation, 0), flipLast)(t, w)
-		if shed, err := w.store.Shed(Part{PartChunk, 1}); shed != intact || err != nil || w.chunkThere(t, 0) == intact {
+		if shed, err := w.store.DB.Shed(Part{PartChunk, 1}); shed != intact || err != nil || w.chunkThere(t, 0) == intact {
 			t.Errorf("with an intact image %v: shed %v, %v", intact, shed, err)
 		}
 	}

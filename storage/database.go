@@ -1,190 +1,161 @@
 package storage
 
 import (
-	"encoding/binary"
+	"errors"
 	"fmt"
+	"io/fs"
+	"sync/atomic"
 
-	"paxos/internal/base/crc"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
 
-// Buckets of the database. Each value is followed by its checksum.
+// Database writes the database of an open store: checkpoints, chunks and images. It decides which of these, and which
+// segments of the log, are kept. One goroutine may call Checkpoint, PutChunks, ReleaseSpace and ReadAgain,
+// and another one may use an ImageWriter. All other methods are safe for concurrent use.
+type Database struct {
+	// These fields do not change once the store is open.
+	files            *storeFiles
+	log              *recordLog
+	reader           *Reader
+	counters         *counters
+	firstErr         *firstError
+	salvagedAt       Position // where the log continues after the damage that Open has skipped; zero: there was none
+	transactionBytes int      // limit for the image pieces in one transaction; chunks get checkpointFactor times as much
+	shortHead        int      // size below which the head's entries are copied: minHeadInLog, except in tests
+
+	// mu is held while writing to the database. It guards what must agree with the
+	// database's content: the fields below, front and images as far as their types say.
+	mu     system.DiskMutex
+	last   state               // state of the last durable checkpoint
+	unread bool                // the log after last.Covers has blocks that Open could not read; see unread.go
+	late   []protocol.Decision // had no durable vote at the last checkpoint
+	front  logFront
+	images imageSet
+
+	// These fields need no lock.
+	metaDamaged atomic.Bool // the next checkpoint writes all keys of the bucket meta
+	indexing    atomic.Bool // see SetIndexing
+	diskLow     atomic.Bool // FreeSpares was called since ReleaseSpace last finished
+}
+
+// open opens the database and reads the checkpoint.
 //
-// The layouts are in list/chunk.go for a chunk, or inlog.go if it refers to the log; in references.go for
-// BucketInLog; in image.go for a piece, and digests.go for the digests under an image's highest number;
-// and in internal/core/section/index.go for an index.
-const (
-	BucketMeta   kv.Bucket = "meta"   // the keys below
-	BucketVotes  kv.Bucket = "votes"  // instance -> vote; only in format 1
-	BucketChunks kv.Bucket = "chunks" // number -> chunk
-	BucketInLog  kv.Bucket = "in log" // number of a chunk that refers to the log -> first segment
-	BucketImages kv.Bucket = "images" // generation and number -> piece
-
-	BucketSections kv.Bucket = "sections" // number of a chunk -> its index; see sections.go
-)
-
-// Keys of the bucket meta.
-const (
-	// KeyIdentity has the same text as the file "identity"; see identity.go.
-	KeyIdentity = "identity"
-	// KeyState has the promise, the round, the applied instance, the bindings, the position at
-	// which the replay of the log begins, and whether the store is recovering; see state.go.
-	KeyState = "state"
-	// KeyHead has the head of the list; see list/head.go, or inlog.go if it refers to the log.
-	KeyHead = "head"
-	// KeyImages names the newest two images and the first chunk that is kept; see image.go.
-	// It is missing until there is an image or a trim.
-	KeyImages = "images"
-)
-
-// NumberKey returns the key of a vote's instance or a chunk's number. It is big-endian, so that
-// keys sort by number.
-func NumberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
-
-const sumBytes = 4
-
-// ChunkRoom is the capacity, in bytes, that a Chunk with Room needs after its
-// Data for the checksum.
-const ChunkRoom = sumBytes
-
-// checksum covers bucket, key and value, so that a misplaced value is detected.
-func checksum(b kv.Bucket, key, value []byte) uint32 {
-	sum := crc.Of([]byte(b))
-	sum = crc.Extend(sum, key)
-	return crc.Extend(sum, value)
+// If its newer meta page is damaged, bbolt goes back one transaction without an error. So no promise
+// or vote may depend on the last transaction. What follows depends on the transaction that is lost:
+//
+//   - A checkpoint or a move: the log is replayed from the older checkpoint. If a segment that
+//     it needs was dropped, the store is refused.
+//   - A checkpoint with a promise or binding that is not in the log: it was never sent, because
+//     a node logs what it has restored before a message relies on it.
+//   - A peer's checkpoint, an image or a repair: the work is done again, as after a crash before it.
+//   - The start of a recovery: the replay meets the damage again. The bound for the lost promises
+//     is not in the database (bound.go).
+//   - The end of a recovery: the store recovers again.
+//   - The first one of a new store: the database has no identity, and is refused.
+//   - The last one of a restore or rebuild: it is empty (see fill), so the list stays.
+func (d *Database) open(open kv.Opener) (*replayedState, error) {
+	if err := d.reader.open(open); errors.Is(err, kv.ErrAbsent) || errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, d.files.dbPath)
+	} else if err != nil {
+		return nil, err
+	}
+	r := newReplayedState()
+	return r, classify(d.reader.db.View(func(tx kv.Tx) error { return d.readCheckpoint(tx, r) }))
 }
 
-// syncDatabase makes the visible state of the database durable. The previous process may have
-// been killed before it synced its last commit. Until that commit is durable, no log segment may
-// be dropped (rule 7) and no page of the database overwritten.
-func syncDatabase(db kv.DB) error {
-	if s, ok := db.(kv.Syncer); ok {
-		return s.Sync()
+// readCheckpoint reads the database and checks that it belongs to this store.
+func (d *Database) readCheckpoint(tx kv.Tx, r *replayedState) error {
+	if err := d.files.checkIdentity(tx); err != nil {
+		return err
 	}
-	return nil
-}
-
-// put stores a copy of value, followed by its checksum.
-func put(tx kv.Tx, b kv.Bucket, key, value []byte) error {
-	return seal(tx, b, key, append(make([]byte, 0, len(value)+sumBytes), value...))
-}
-
-// seal is like put, but appends the checksum to value in place if its capacity allows.
-func seal(tx kv.Tx, b kv.Bucket, key, value []byte) error {
-	return tx.Put(b, key, binary.LittleEndian.AppendUint32(value, checksum(b, key, value)))
-}
-
-// get returns a checked value, or nil if there is none. It is valid only during the transaction.
-func (f *storeFiles) get(tx kv.Tx, b kv.Bucket, key []byte) ([]byte, error) {
-	sealed := tx.Get(b, key)
-	if sealed == nil {
-		return nil, nil
-	}
-	return f.unseal(b, key, sealed)
-}
-
-// getLong is get for a chunk or a piece. It returns a copy, in the memory of buffer if that is large enough.
-func (f *storeFiles) getLong(tx kv.Tx, buffer []byte, b kv.Bucket, key []byte) ([]byte, error) {
-	sealed := tx.Get(b, key)
-	if sealed == nil {
-		return nil, nil
-	}
-	value, err := f.logReader().load(tx, buffer, b, key, sealed)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.dbPath, err)
-	}
-	return value, nil
-}
-
-func (f *storeFiles) unseal(b kv.Bucket, key, sealed []byte) ([]byte, error) {
-	value, err := f.logReader().Unseal(b, key, sealed)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.dbPath, err)
-	}
-	return value, nil
-}
-
-func (f *storeFiles) damaged(format string, args ...any) error {
-	return fmt.Errorf("%w: %s: %w", ErrCorrupt, f.dbPath, fmt.Errorf(format, args...))
-}
-
-// readState returns the state and the head, which is checked against the state. Both are
-// valid only during the transaction.
-func (f *storeFiles) readState(tx kv.Tx) (st state, head []byte, err error) {
-	if st, err = f.readStateOnly(tx); err != nil {
-		return state{}, nil, err
-	}
-	if head, err = f.get(tx, BucketMeta, []byte(KeyHead)); err != nil {
-		return state{}, nil, err
-	}
-	if err := st.checkHead(head); err != nil {
-		return state{}, nil, f.damaged("%v", err)
-	}
-	return st, head, nil
-}
-
-// readStateOnly returns the state without reading the head.
-func (f *storeFiles) readStateOnly(tx kv.Tx) (state, error) {
-	data, err := f.get(tx, BucketMeta, []byte(KeyState))
-	if err != nil {
-		return state{}, err
-	}
-	if data == nil {
-		return state{}, f.damaged("the state is missing")
-	}
-	st, err := decodeState(data)
-	if err != nil {
-		return state{}, f.damaged("%v", err)
-	}
-	return st, nil
-}
-
-// readVotes calls do for every vote in ascending order, and checks the votes against st.
-func (f *storeFiles) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) error {
-	var found state
-	err := tx.Each(BucketVotes, nil, func(key, sealed []byte) error {
-		value, err := f.unseal(BucketVotes, key, sealed)
-		if err != nil {
-			return err
-		}
-		found.addVote(key, value)
-		rec, err := protocol.DecodeRecord(protocol.RecordVoted, value)
-		if err != nil {
-			return f.damaged("vote %x: %v", key, err)
-		}
-		return do(rec.(*protocol.Voted).Vote)
-	})
+	st, head, err := d.files.readState(tx)
 	if err != nil {
 		return err
 	}
-	if !found.sameVotes(st) {
-		return f.damaged("%d votes instead of the %d of the checkpoint, or others", found.Votes, st.Votes)
+	d.setLast(st)
+	if err := d.images.open(tx, d.files, &st); err != nil {
+		return err
 	}
+	if err := d.front.open(tx, d.files); err != nil {
+		return err
+	}
+	r.checkpoint(st, head)
+	return d.files.readVotes(tx, &st, r.vote)
+}
+
+// lastState returns the state of the last durable checkpoint.
+func (d *Database) lastState() state {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.last
+}
+
+// ChunkCount returns the number of chunks that the head of the last checkpoint needs.
+func (d *Database) ChunkCount() uint64 { return d.lastState().ChunkCount }
+
+// firstNeeded returns the first segment of the log that the database needs. The caller holds mu.
+func (d *Database) firstNeeded() uint64 { return d.front.firstNeeded(d.last.Covers) }
+
+// write is update for a caller that does not hold mu.
+func (d *Database) write(doing string, change func(kv.Tx) error) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.update(doing, change)
+}
+
+// update runs change in one transaction, unless the store has ended. An error ends it (rule 9).
+// The caller holds mu.
+func (d *Database) update(doing string, change func(kv.Tx) error) error {
+	if err := d.firstErr.get(); err != nil {
+		return err
+	}
+	d.counters.updateSteps.Add(1)
+	defer d.counters.updateSteps.Add(1)
+	if err := d.reader.db.Update(change); err != nil {
+		return d.firstErr.fail(doing, err)
+	}
+	d.counters.add(Stats{Transactions: 1})
 	return nil
 }
 
+// writeState replaces the state of the last checkpoint, and nothing else. The caller holds mu.
+func (d *Database) writeState(doing string, next state) error {
+	err := d.update(doing, func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyState), next.encode()) })
+	if err == nil {
+		d.setLast(next)
+	}
+	return err
+}
+
+// setLast records the state that is durable in the database.
+func (d *Database) setLast(st state) {
+	d.last = st
+	d.log.raiseLearned(st.Applied)
+}
+
 // writeChunks stores chunks. Chunks are immutable, so existing ones are kept.
-func (s *Store) writeChunks(tx kv.Tx, chunks []Chunk) error {
+func (d *Database) writeChunks(tx kv.Tx, chunks []Chunk) error {
 	for _, c := range chunks {
 		if tx.Get(BucketChunks, NumberKey(c.Number)) != nil {
 			continue
 		}
-		if err := s.writeChunk(tx, c); err != nil {
+		if err := d.writeChunk(tx, c); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Store) writeChunk(tx kv.Tx, c Chunk) error {
-	if err := s.writeIndex(tx, c); err != nil {
+func (d *Database) writeChunk(tx kv.Tx, c Chunk) error {
+	if err := d.writeIndex(tx, c); err != nil {
 		return err
 	}
 	key := NumberKey(c.Number)
 	switch {
 	case c.InLog != nil:
-		return s.front.references.putChunk(tx, key, c.InLog)
+		return d.front.references.putChunk(tx, key, c.InLog)
 	case c.Room:
 		return seal(tx, BucketChunks, key, c.Data)
 	}

@@ -13,11 +13,9 @@ import (
 // gap can fetch them after they have left memory. Invariant: a vote is returned as a decision
 // only if its value was compared with the decided one.
 type decidedPositions struct {
-	late []protocol.Decision // had no durable vote at the last checkpoint; guarded by Store.databaseMu
-
 	mu   sync.Mutex        // guards ring
 	ring []decidedPosition // instance i is at index i modulo the length
-	from uint64            // the first segment that still exists; guarded by Store.logFrontMu
+	from uint64            // the first segment that still exists; guarded by Reader.logFrontMu
 }
 
 type decidedPosition struct {
@@ -35,18 +33,18 @@ const (
 // maxLate is the number of instances whose votes may be in flight to the disk.
 const maxLate = 128
 
-// add records the decisions whose values are in the log as votes. It retries the others once,
-// at the next checkpoint: their votes may not have been durable yet.
-func (d *decidedPositions) add(decided []protocol.Decision, votes *votePositions) {
-	found, _ := votes.matchDecisions(d.late)
+// add records the decisions whose values are in the log as votes. It returns the others, which the next
+// checkpoint passes as retried: their votes may not have been durable yet.
+func (d *decidedPositions) add(retried, decided []protocol.Decision, votes *votePositions) (late []protocol.Decision) {
+	found, _ := votes.matchDecisions(retried)
 	now, late := votes.matchDecisions(decided)
-	d.late = late[max(len(late)-maxLate, 0):]
 	found = append(found, now...)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, p := range found {
 		d.put(p)
 	}
+	return late[max(len(late)-maxLate, 0):]
 }
 
 // put records a position. The ring doubles, up to maxDecided, before it forgets an instance.
@@ -106,29 +104,29 @@ func (d *decidedPositions) find(span protocol.Span, most int) (refs []ref) {
 // Decisions reads decided values from the log: those of consecutive instances from span.First
 // on, up to most bytes, but at least one. It returns none if the value of span.First is not in
 // the log, or was decided too long ago.
-func (s *Store) Decisions(span protocol.Span, most int) ([]protocol.Decision, error) {
-	if err := s.firstErr.get(); err != nil {
+func (r *Reader) Decisions(span protocol.Span, most int) ([]protocol.Decision, error) {
+	if err := r.firstErr.get(); err != nil {
 		return nil, err
 	}
-	s.logFrontMu.RLock() // no segment is dropped meanwhile
-	defer s.logFrontMu.RUnlock()
-	refs := s.decided.find(span, most)
+	r.logFrontMu.RLock() // no segment is dropped meanwhile
+	defer r.logFrontMu.RUnlock()
+	refs := r.decided.find(span, most)
 	if len(refs) == 0 {
 		return nil, nil
 	}
-	all, err := s.logReader().join(nil, InLog{refs: refs})
+	all, err := r.files.logReader().join(nil, InLog{refs: refs})
 	// Damage matters only if the checkpoint needs these bytes, and then the scrubber finds it.
-	if vfs.TooManyFiles(err) || s.onDamage != nil && errors.Is(err, ErrCorrupt) {
+	if vfs.TooManyFiles(err) || r.onDamage != nil && errors.Is(err, ErrCorrupt) {
 		return nil, nil // the peer asks again, or asks another one
 	}
 	if err != nil {
-		return nil, s.firstErr.fail("read decided values", err)
+		return nil, r.firstErr.fail("read decided values", err)
 	}
 	decisions := make([]protocol.Decision, len(refs))
-	for n, r := range refs {
+	for n, at := range refs {
 		i := span.First + protocol.Instance(n)
-		decisions[n] = protocol.Decision{Instance: i, Value: all[:r.bytes:r.bytes]}
-		all = all[r.bytes:]
+		decisions[n] = protocol.Decision{Instance: i, Value: all[:at.bytes:at.bytes]}
+		all = all[at.bytes:]
 	}
 	return decisions, nil
 }

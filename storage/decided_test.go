@@ -17,7 +17,7 @@ func decidedOf(from, to protocol.Instance) (all []protocol.Decision) {
 
 func (w *world) expectDecisions(t *testing.T, from, to protocol.Instance, most int, want []protocol.Decision) {
 	t.Helper()
-	got, err := w.store.Decisions(protocol.Span{First: from, Last: to}, most)
+	got, err := w.store.Reader.Decisions(protocol.Span{First: from, Last: to}, most)
 	must(t, err)
 	if len(got) != len(want) {
 		t.Fatalf("from instance %d to %d, %d bytes: %d decisions, want %d", from, to, most, len(got), len(want))

@@ -9,14 +9,18 @@
 //   - a [Checkpointer] keeps the log bounded, and catches up from a peer;
 //   - [Store.Chunk] reads the older entries of the list, and [Store.Close] ends the store.
 //
-// A process that must not wait for the disk, such as package node, uses these lower-level calls:
+// Send a message only after the commit of its records has returned nil, and let the acceptor forget votes only after
+// the checkpoint that covers them has. Stop the process when the store has ended (rule 9).
 //
-//	batch.Add(record)                               // its loop, any number of times
-//	err = store.Commit(&batch)                      // a disk goroutine: durable when nil
-//	covers := store.Covered()                       // the loop, when it freezes its state
-//	err = store.Checkpoint(storage.Checkpoint{...}) // a background goroutine
+// A process that must not wait for the disk, such as a server, uses these lower-level calls:
 //
-// The other names are for images of state machines, retention, repairs, backups and inspection.
+//	batch.Add(record)                                  // its loop, any number of times
+//	err = store.Commit(&batch)                         // a disk goroutine: durable when nil
+//	covers := store.Covered()                          // the loop, when it freezes its state
+//	err = store.DB.Checkpoint(storage.Checkpoint{...}) // a background goroutine
+//
+// The store's [Database], [Reader] and [Notes] are for such processes: for images of state machines, retention and repairs.
+// [Saved] and [Create] copy the list of a stopped store.
 //
 // Records (votes, promises, rounds, bindings, decisions) are appended to the log, many with one
 // fdatasync. A checkpoint writes the resulting state and the list to the database. Open votes
@@ -40,26 +44,6 @@
 //     a ballot above all that it may have lost, and is Restored.Recovering until Checkpoint.Recovered.
 //     If blocks were only unreadable, a later start that can read them ends that, too.
 //
-// # Implementation
-//
-// docs/internals/storage.md describes the folder, the way to disk, the formats, and what Open does in each
-// case. A Store orders the durable steps: Open in open.go and format.go, Commit in store.go, and Checkpoint in
-// checkpoint.go. It leaves these subjects to types that do not know the Store, and that each state their lock:
-//
-//   - storeFiles (files.go): the paths and the identity, with which database.go checks and decodes values;
-//   - logFront (front.go): the references and pins that keep old segments, and the limit for the log's size;
-//   - imageSet (imageset.go): the images, the holds and the floor, which decide what may be deleted;
-//   - promiseBound (bound.go): the bound for promises that damage may take (rule 14);
-//   - votePositions (votes.go) and decidedPositions (decided.go): where values are in the log;
-//   - knownPins (bindings.go): the pins that no record or checkpoint may contradict (rule 10);
-//   - openSegments (opensegments.go): the segments that stay open for reads of sections;
-//   - counters (counters.go): the statistics;
-//   - firstError (failure.go): the error that has ended the store (rule 9).
-//
-// Of the other files, restore.go combines checkpoint and log into one state, and state.go encodes
-// a checkpoint's state; cores.go and checkpointer.go hold the helpers above a store;
-// inlog.go, references.go and logsize.go are about values that stay in the log; image.go writes images;
-// sections.go reads parts of chunks; damage.go and head.go replace damaged parts,
-// salvage.go and unread.go implement rule 14; learned.go restores the decisions after
-// the checkpoint, and folder.go notices deleted files.
+// docs/internals/storage.md describes the folder, the way to disk, the parts of a store and their locks,
+// the formats, and what Open does in each case.
 package storage

@@ -48,9 +48,9 @@ func mustBeOver(t *testing.T, w *world, n int) {
 	var b Batch
 	b.Add(vote(1, 1))
 	_, errChunk := w.store.Chunk(1)
-	_, _, errHead := w.store.Head()
+	_, _, errHead := w.store.Reader.Head()
 	calls := []error{
-		w.store.Commit(&b), w.store.Checkpoint(Checkpoint{}), w.store.PutChunks(chunksOf([]uint64{1})), errChunk, errHead,
+		w.store.Commit(&b), w.store.DB.Checkpoint(Checkpoint{}), w.store.DB.PutChunks(chunksOf([]uint64{1})), errChunk, errHead,
 	}
 	for i, err := range calls {
 		if err != first { //nolint:errorlint // the identical error

@@ -7,7 +7,7 @@ import (
 )
 
 // storeFiles says where the files of a store are, and whose they are. That is all it takes to check and decode
-// the values in a transaction (database.go), and to write a note (notes.go). None of its methods ends the store.
+// the values in a transaction (values.go), and to write a note (notes.go). None of its methods ends the store.
 //
 // It needs no lock: its fields do not change once the store is open.
 type storeFiles struct {

@@ -22,10 +22,10 @@ type openedFile struct {
 
 // rememberFiles lets CheckFolder tell the database and the log from copies in their places.
 func (s *Store) rememberFiles() {
-	if _, onDisk := s.fs.(vfs.OS); !onDisk {
+	if _, onDisk := s.files.fs.(vfs.OS); !onDisk {
 		return
 	}
-	for _, path := range []string{s.dbPath, s.logDir()} {
+	for _, path := range []string{s.files.dbPath, s.files.logDir()} {
 		if info, err := os.Stat(path); err == nil { // the database may be in memory
 			s.opened = append(s.opened, openedFile{path: path, info: info})
 		}
@@ -45,13 +45,18 @@ func (s *Store) CheckFolder() error {
 	if err := s.log.CheckNames(); err != nil {
 		return s.firstErr.fail("check the files of the log", err)
 	}
-	// Open refuses a log with a gap, even if no value is in it. So all values up to the gap become due to move
-	// to the database; see firstAllowed. The move meets those that are lost, which are then repaired.
-	if n := s.log.LastDeleted(); s.onDamage != nil && n > s.front.deleted.Load() {
-		s.front.deleted.Store(n)
-		_ = s.partError(Part{Kind: PartCheckpoint}, "check the files of the log", fmt.Errorf("%w: %s is missing", ErrCorrupt, wal.SegmentPath(s.logDir(), n)))
-	}
+	s.DB.noticeDeleted(s.log.LastDeleted())
 	return nil
+}
+
+// noticeDeleted handles the deletion of segment n, once. Open refuses a log with a gap, even if no value is in it. So all
+// values up to the gap become due to move to the database; see firstAllowed. The move meets those that are lost, which are then repaired.
+func (d *Database) noticeDeleted(n uint64) {
+	if d.reader.onDamage != nil && n > d.front.deleted.Load() {
+		d.front.deleted.Store(n)
+		missing := fmt.Errorf("%w: %s is missing", ErrCorrupt, wal.SegmentPath(d.files.logDir(), n))
+		_ = d.reader.partError(Part{Kind: PartCheckpoint}, "check the files of the log", missing)
+	}
 }
 
 // displacedFile returns the path of a file that is no longer in place, or "" if there is none.
@@ -61,8 +66,8 @@ func (s *Store) displacedFile() string {
 			return f.path
 		}
 	}
-	path := filepath.Join(s.dir, IdentityName)
-	if _, err := s.fs.Size(path); datadir.IsAbsent(err) {
+	path := filepath.Join(s.files.dir, IdentityName)
+	if _, err := s.files.fs.Size(path); datadir.IsAbsent(err) {
 		return path
 	}
 	return ""

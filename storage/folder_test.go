@@ -95,7 +95,7 @@ func TestAStoreStaysInItsFolderWhenTheWorkingDirectoryChanges(t *testing.T) {
 
 // withChunksInLog returns a store with a chunk for each of some ranges of instances, all of which are in the log.
 func withChunksInLog(t *testing.T, w *world, last protocol.Instance, chunks ...[2]protocol.Instance) *world {
-	w.store.front.logBytes = 1 << 20
+	w.store.DB.front.logBytes = 1 << 20
 	votesIn(t, w, 1, last)
 	c := w.freeze(last)
 	for n, instances := range chunks {
@@ -103,23 +103,23 @@ func withChunksInLog(t *testing.T, w *world, last protocol.Instance, chunks ...[
 		for i := instances[0]; i <= instances[1]; i++ {
 			entries = append(entries, protocol.Extract{Instance: i, Block: vote(5, i).Vote.Value})
 		}
-		c.Chunks = append(c.Chunks, Chunk{Number: uint64(n), InLog: w.store.Find(entries)})
+		c.Chunks = append(c.Chunks, Chunk{Number: uint64(n), InLog: w.store.DB.Find(entries)})
 	}
 	c.ChunkCount = uint64(len(chunks))
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	return w
 }
 
 func (w *world) deleteSegment(t *testing.T, n uint64) {
-	must(t, w.fs.Remove(wal.SegmentPath(w.store.logDir(), n)))
+	must(t, w.fs.Remove(wal.SegmentPath(w.store.files.logDir(), n)))
 }
 
 func TestTheValuesBeforeADeletedSegmentAreDueToMove(t *testing.T) {
 	w := withChunksInLog(t, opened1(t), 200, [2]protocol.Instance{1, 1}, [2]protocol.Instance{2, 199}, [2]protocol.Instance{200, 200})
 	var reports []error
-	w.store.onDamage = func(d *Damage) { reports = append(reports, d) }
+	w.store.Reader.onDamage = func(d *Damage) { reports = append(reports, d) }
 	must(t, w.store.CheckFolder())
-	if due := w.store.FirstExcess(9); len(due) > 0 || len(reports) > 0 {
+	if due := w.store.DB.FirstExcess(9); len(due) > 0 || len(reports) > 0 {
 		t.Fatal("at first: ", due, reports)
 	}
 	w.deleteSegment(t, 2)
@@ -127,7 +127,7 @@ func TestTheValuesBeforeADeletedSegmentAreDueToMove(t *testing.T) {
 	if len(reports) != 1 || !strings.Contains(reports[0].Error(), "02.wal is missing") {
 		t.Error(reports)
 	}
-	if due := w.store.FirstExcess(9); !slices.Equal(due, []uint64{0, 1}) {
+	if due := w.store.DB.FirstExcess(9); !slices.Equal(due, []uint64{0, 1}) {
 		t.Error(due)
 	}
 }
@@ -140,8 +140,8 @@ func TestAChunkIsCombinedOnlyFromAllItsParts(t *testing.T) {
 		want, err = w.store.Chunk(0)
 		must(t, err)
 		w.deleteSegment(t, segment)
-		w.store.readOnly = true
-		return &Saved{store: w.store}
+		w.store.Reader.readOnly = true
+		return &Saved{db: w.store.DB}
 	}
 	own := without(1)
 	if got := own.CombineChunk(0, []*Saved{without(2)}); !bytes.Equal(got, want) {

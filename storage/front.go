@@ -11,7 +11,7 @@ import (
 // logFront knows what keeps the oldest segments of the log, apart from the votes and the replay:
 // the values of the database that refer to them, and the pins. It also knows how long the log may be.
 //
-// Store.databaseMu guards references, headSegment and pins. They share the lock of the transactions, so that
+// Database.mu guards references, headSegment and pins. They share the lock of the transactions, so that
 // no segment is dropped between a transaction, or the view of a pin, and the record of what that needs.
 type logFront struct {
 	references  references      // of the chunks
@@ -127,20 +127,15 @@ func (f *logFront) firstPinned(first uint64, log *wal.Log) uint64 {
 }
 
 // dropFront drops the log before the last durable checkpoint (rule 7), except segments that the database
-// refers to or may refer to next. after names the work that has released them. The caller holds databaseMu.
-func (s *Store) dropFront(after string) error {
-	needed := s.votes.firstSegment(s.front.firstNeeded(s.last.Covers))
-	first := s.front.firstPinned(needed, s.log)
-	s.logFrontMu.Lock() // waits for readers, whose older transactions may refer to these segments
-	s.decided.from = max(s.decided.from, first)
-	s.segments.closeBefore(first)
-	err := s.log.DropBefore(Position{Segment: first})
-	s.logFrontMu.Unlock()
-	if err != nil {
-		return s.firstErr.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
+// refers to or may refer to next. after names the work that has released them. The caller holds mu.
+func (d *Database) dropFront(after string) error {
+	needed := d.log.votes.firstSegment(d.firstNeeded())
+	first := d.front.firstPinned(needed, d.log.Log)
+	if err := d.reader.dropLogBefore(first); err != nil {
+		return d.firstErr.fail(fmt.Sprintf("after a %s, drop the log before segment %d", after, first), err)
 	}
-	if err := s.log.Prepare(); err != nil { // here, so that a vote need not wait for a new file
-		return s.firstErr.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
+	if err := d.log.Prepare(); err != nil { // here, so that a vote need not wait for a new file
+		return d.firstErr.fail(fmt.Sprintf("after a %s, prepare the log's next segment", after), err)
 	}
 	return nil
 }

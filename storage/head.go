@@ -26,55 +26,56 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	}
 	s := newStore(Options{FS: o.FS, Dir: o.Dir}, Identity{})
 	defer func() { err = errors.Join(err, s.release()) }()
-	head, inLog, err := s.openDamagedHead(o)
-	if err != nil || head == nil {
-		return false, nil // Open reports what else is wrong
+	if s.files.identity, err = readIdentityFile(o); err != nil {
+		return false, nil // Open reports this and the next errors
 	}
-	if _, err := s.fs.Size(wal.SegmentPath(s.logDir(), s.last.Covers.Segment)); datadir.IsAbsent(err) {
+	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, LockName)); err != nil {
+		return false, nil
+	}
+	d := s.DB
+	head, inLog, err := d.openDamagedHead(o.OpenDB)
+	if err != nil || head == nil {
+		return false, nil
+	}
+	if _, err := d.files.fs.Size(wal.SegmentPath(d.files.logDir(), d.last.Covers.Segment)); datadir.IsAbsent(err) {
 		return false, nil // Open refuses the store anyway, so the caller need not wait for a peer
 	}
 	if inLog {
-		if err := s.checkReferencedEnd(); err != nil {
+		if err := d.checkReferencedEnd(); err != nil {
 			return false, err
 		}
 	}
 	if err := repair(head); err != nil {
 		return false, err
 	}
-	if err := s.last.checkHead(head); err != nil {
+	if err := d.last.checkHead(head); err != nil {
 		return false, err
 	}
-	if err := syncDatabase(s.db); err != nil {
+	if err := syncDatabase(d.reader.db); err != nil {
 		return false, err
 	}
 	s.Notes.countRepair()
-	err = s.update("write the head again", func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyHead), head) })
+	err = d.update("write the head again", func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyHead), head) })
 	return err == nil, err
 }
 
 // openDamagedHead opens the database, and returns what is left of its head, or nil if the head is intact.
-func (s *Store) openDamagedHead(o Options) (head []byte, inLog bool, err error) {
-	if s.identity, err = readIdentityFile(o); err != nil {
+func (d *Database) openDamagedHead(open kv.Opener) (head []byte, inLog bool, err error) {
+	if err := d.reader.open(open); err != nil {
 		return nil, false, err
 	}
-	if s.lock, err = s.fs.Lock(filepath.Join(s.dir, LockName)); err != nil {
-		return nil, false, err
-	}
-	if s.db, err = o.OpenDB(s.dbPath, false); err != nil {
-		return nil, false, err
-	}
-	err = s.db.View(func(tx kv.Tx) (err error) {
-		if err := s.checkIdentity(tx); err != nil {
+	err = d.reader.db.View(func(tx kv.Tx) (err error) {
+		if err := d.files.checkIdentity(tx); err != nil {
 			return err
 		}
-		if s.last, err = s.readStateOnly(tx); err != nil {
+		if d.last, err = d.files.readStateOnly(tx); err != nil {
 			return err
 		}
 		sealed := copyReadable(tx.Get(BucketMeta, []byte(KeyHead)))
-		if _, err := s.unseal(BucketMeta, []byte(KeyHead), sealed); !errors.Is(err, ErrCorrupt) {
+		if _, err := d.files.unseal(BucketMeta, []byte(KeyHead), sealed); !errors.Is(err, ErrCorrupt) {
 			return err
 		}
-		head, inLog = headRemains(sealed, s.last.HeadLen)
+		head, inLog = headRemains(sealed, d.last.HeadLen)
 		return nil
 	})
 	return head, inLog, err
@@ -112,15 +113,15 @@ func headRemains(sealed []byte, length uint64) (head []byte, inLog bool) {
 
 // checkReferencedEnd returns an error if only the references into the log show that its last
 // batch is damaged and not torn. The repaired head has none, so Open would lose votes unawares (rule 14).
-func (s *Store) checkReferencedEnd() error {
-	if errors.Is(wal.CheckUnlinked(s.fs, s.logDir()), wal.ErrLinked) {
+func (d *Database) checkReferencedEnd() error {
+	if errors.Is(wal.CheckUnlinked(d.files.fs, d.files.logDir()), wal.ErrLinked) {
 		return nil // the link shows it, too
 	}
-	durable, err := s.lastReference()
+	durable, err := d.reader.lastReference()
 	if err != nil {
 		return err
 	}
-	report, err := wal.Check(logOptions(Options{FS: s.fs, Dir: s.dir}, s.identity), s.last.Covers, nil)
+	report, err := wal.Check(logOptions(Options{FS: d.files.fs, Dir: d.files.dir}, d.files.identity), d.last.Covers, nil)
 	switch {
 	case errors.Is(err, wal.ErrCorrupt):
 		return nil // Open finds it, too

@@ -25,17 +25,17 @@ func withDamagedHead(t *testing.T, torn bool) (Options, string) {
 	end := w.store.Covered()
 	c := w.freeze(1)
 	c.Head, c.HeadTail, c.HeadEntries = []byte("<>"), 1, []protocol.Extract{{Instance: 1, Block: voted.Vote.Value}}
-	if w.store.shortHead = 1; torn {
+	if w.store.DB.shortHead = 1; torn {
 		c.Covers = before
 	}
 	must(t, w.store.Close(&c))
-	path := wal.SegmentPath(w.store.logDir(), end.Segment)
+	path := wal.SegmentPath(w.store.files.logDir(), end.Segment)
 	data, err := os.ReadFile(path)
 	must(t, err)
 	data[bytes.Index(data, voted.Vote.Value)]++
 	if torn {
 		clear(data[end.Offset:])
-		must(t, os.Remove(filepath.Join(w.store.logDir(), wal.EndName)))
+		must(t, os.Remove(filepath.Join(w.store.files.logDir(), wal.EndName)))
 	}
 	must(t, os.WriteFile(path, data, 0o644))
 	return w.options(false), "<" + string(voted.Vote.Value) + ">"

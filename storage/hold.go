@@ -3,7 +3,7 @@ package storage
 // Hold keeps an image, and the chunks after it, readable while newer images are written. It is
 // not durable: a restart releases it. After FreeSpares, a store without an image deletes trimmed chunks even if they are held.
 type Hold struct {
-	store    *Store
+	db       *Database
 	image    Image
 	first    uint64 // the first held chunk
 	installs uint64 // imageSet.installs when the hold began
@@ -12,11 +12,11 @@ type Hold struct {
 // Hold holds the newest image and every chunk that it does not cover, or all chunks that are not
 // trimmed if there is no image. Their disk space is freed with the first image or ReleaseSpace after Release,
 // so the caller must call Release.
-func (s *Store) Hold() *Hold {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	h := &Hold{store: s}
-	s.images.hold(h)
+func (d *Database) Hold() *Hold {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	h := &Hold{db: d}
+	d.images.hold(h)
 	return h
 }
 
@@ -27,22 +27,22 @@ func (h *Hold) Image() Image { return h.image }
 // installation the list continues behind that image, and missing chunks before it are never
 // fetched. To read the list from h's image on, read the list first, then call Whole.
 func (h *Hold) Whole() bool {
-	h.store.databaseMu.Lock()
-	defer h.store.databaseMu.Unlock()
-	return h.installs == h.store.images.installs
+	h.db.mu.Lock()
+	defer h.db.mu.Unlock()
+	return h.installs == h.db.images.installs
 }
 
 // Release releases the image and the chunks.
 func (h *Hold) Release() {
-	h.store.databaseMu.Lock()
-	defer h.store.databaseMu.Unlock()
-	delete(h.store.images.holds, h)
+	h.db.mu.Lock()
+	defer h.db.mu.Unlock()
+	delete(h.db.images.holds, h)
 }
 
 // HoldsDropped reports whether a Hold keeps chunks that the store no longer needs.
-func (s *Store) HoldsDropped() bool {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	kept := s.Images().Kept
-	return s.images.firstHeldChunk(kept, s.diskLow.Load()) < kept
+func (d *Database) HoldsDropped() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	kept := d.Images().Kept
+	return d.images.firstHeldChunk(kept, d.diskLow.Load()) < kept
 }

@@ -20,17 +20,17 @@ func (w *world) finishImage(t *testing.T, index uint64) Image {
 	image, err := w.writeImage(index)
 	must(t, err)
 	must(t, image.Finish(index))
-	return w.store.Images().Newest
+	return w.store.DB.Images().Newest
 }
 
 func TestWhatIsHeldIsThereUntilTheFirstImageAfterItsRelease(t *testing.T) {
 	w := opened1(t)
-	before := w.store.Hold() // without an image, all chunks are held
+	before := w.store.DB.Hold() // without an image, all chunks are held
 	c := w.freeze(12)
 	c.ChunkCount, c.Chunks = 12, chunksOf([]uint64{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11})
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	first := w.finishImage(t, 3*protocol.ChunkEntries)
-	held := w.store.Hold()
+	held := w.store.DB.Hold()
 	if held.Image() != first || before.Image() != (Image{}) {
 		t.Errorf("held are %+v and %+v, want %+v and none", held.Image(), before.Image(), first)
 	}
@@ -38,11 +38,11 @@ func TestWhatIsHeldIsThereUntilTheFirstImageAfterItsRelease(t *testing.T) {
 		w.finishImage(t, index*protocol.ChunkEntries)
 	}
 	piece := func() []byte {
-		data, err := w.store.ImagePiece(first.Generation, 0)
+		data, err := w.store.Reader.ImagePiece(first.Generation, 0)
 		must(t, err)
 		return data
 	}
-	if kept := w.store.Images().Kept; kept != 6 {
+	if kept := w.store.DB.Images().Kept; kept != 6 {
 		t.Fatalf("chunks below %d are to be dropped, want 6", kept)
 	}
 	if !w.chunkThere(t, 0) || piece() == nil {
@@ -66,8 +66,8 @@ func TestAnImageOfAPeerIsNoticedByWhoHoldsAnother(t *testing.T) {
 	w := opened1(t)
 	c := w.freeze(12)
 	c.ChunkCount, c.Chunks = 4, chunksOf([]uint64{0, 1, 2, 3})
-	must(t, w.store.Checkpoint(c))
-	hold := w.store.Hold()
+	must(t, w.store.DB.Checkpoint(c))
+	hold := w.store.DB.Hold()
 	w.finishImage(t, 3*protocol.ChunkEntries)
 	if !hold.Whole() {
 		t.Error("the store's own image must not interrupt the list")
@@ -76,11 +76,11 @@ func TestAnImageOfAPeerIsNoticedByWhoHoldsAnother(t *testing.T) {
 	must(t, err)
 	c = w.freeze(20)
 	c.ChunkCount, c.Image, c.ImageIndex = 9, image, 9*protocol.ChunkEntries
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	if hold.Whole() {
 		t.Error("chunks 4 to 8 are missing, but the hold that starts at chunk 0 is still whole")
 	}
-	if !w.store.Hold().Whole() {
+	if !w.store.DB.Hold().Whole() {
 		t.Error("a hold of the peer's image must be whole")
 	}
 	must(t, w.store.Close(nil))

@@ -21,7 +21,7 @@ import (
 //     those that write them.
 //  2. There is no gap: all chunks from Kept on that the head needs are stored. If Kept is not 0,
 //     the newest image covers all chunks before it, or there is none and a decided trim has passed them.
-//  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Store.Shed).
+//  3. Kept never decreases. Nor does the newest index, unless that image is damaged (Database.Shed).
 //  4. Only chunks below Kept or the highest Checkpoint.Floor, and pieces of images that are neither named
 //     nor being written, are deleted, unless a Hold keeps them.
 //
@@ -87,18 +87,18 @@ func pieceSum(p Piece) uint64 {
 }
 
 // Images returns the named images.
-func (s *Store) Images() Images { return s.images.current() }
+func (d *Database) Images() Images { return d.images.current() }
 
 // ImagePiece returns a piece of an image, or nil if the image is not named any more.
-func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
-	err = s.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
-		if data, err = s.getLong(tx, nil, BucketImages, PieceKey(generation, number)); data != nil || err != nil {
+func (r *Reader) ImagePiece(generation, number uint32) (data []byte, err error) {
+	err = r.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
+		if data, err = r.files.getLong(tx, nil, BucketImages, PieceKey(generation, number)); data != nil || err != nil {
 			return err
 		}
-		named, err := s.readImages(tx)
+		named, err := r.files.readImages(tx)
 		for _, i := range []Image{named.Newest, named.Before} {
 			if i.Generation == generation && number < i.Pieces {
-				return s.damaged("piece %d of image %d is %w, it has %d", number, generation, errMissing, i.Pieces)
+				return r.files.damaged("piece %d of image %d is %w, it has %d", number, generation, errMissing, i.Pieces)
 			}
 		}
 		return err
@@ -109,7 +109,7 @@ func (s *Store) ImagePiece(generation, number uint32) (data []byte, err error) {
 // ImageWriter writes an image. It is used by one goroutine, concurrently with checkpoints.
 // Finish, Abort, or the checkpoint that installs the image ends it.
 type ImageWriter struct {
-	store   *Store
+	db      *Database
 	image   Image
 	pending []Piece // not written yet
 	size    int     // size of pending, in bytes
@@ -117,13 +117,13 @@ type ImageWriter struct {
 }
 
 // BeginImage starts a new image.
-func (s *Store) BeginImage() (*ImageWriter, error) {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
+func (d *Database) BeginImage() (*ImageWriter, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.firstErr.get(); err != nil {
 		return nil, err
 	}
-	return &ImageWriter{store: s, image: Image{Generation: s.images.begin()}}, nil
+	return &ImageWriter{db: d, image: Image{Generation: d.images.begin()}}, nil
 }
 
 // Put adds a piece, whose Data must not be modified afterwards. Pieces may be added in any order,
@@ -132,7 +132,7 @@ func (w *ImageWriter) Put(p Piece) error {
 	w.image.Add(p)
 	w.addDigest(p)
 	w.pending = append(w.pending, p)
-	if w.size += len(p.Data); w.size < w.store.transactionBytes {
+	if w.size += len(p.Data); w.size < w.db.transactionBytes {
 		return nil
 	}
 	return w.flush(w.writePending)
@@ -144,9 +144,7 @@ func (w *ImageWriter) Matches(i Image) bool { return w.image.SamePieces(i) }
 
 // flush makes the pending pieces durable in one transaction.
 func (w *ImageWriter) flush(write func(kv.Tx) error) error {
-	w.store.databaseMu.Lock()
-	defer w.store.databaseMu.Unlock()
-	if err := w.store.update(fmt.Sprintf("write pieces of image %d", w.image.Generation), write); err != nil {
+	if err := w.db.write(fmt.Sprintf("write pieces of image %d", w.image.Generation), write); err != nil {
 		return err
 	}
 	w.pending, w.size = nil, 0
@@ -166,56 +164,60 @@ func (w *ImageWriter) writePending(tx kv.Tx) error {
 // longer needed. If a newer image was installed from a peer in the meantime, that one is kept. An
 // error is permanent for the store (rule 9).
 func (w *ImageWriter) Finish(index uint64) error {
-	return w.finish(index, func(image Image, named Images) Images {
+	return w.finish(index, func(image Image, named Images, chunks uint64) Images {
 		if image.Index > named.Newest.Index {
 			// Chunks that the older image covers may be dropped, but only those in a checkpoint: later
 			// chunks will still be written and must not count as dropped (invariant 2).
-			named.Kept = max(named.Kept, named.Newest.Front(w.store.last.ChunkCount))
+			named.Kept = max(named.Kept, named.Newest.Front(chunks))
 			named.Newest, named.Before = image, named.Newest
 		}
 		return named
 	})
 }
 
-// finish completes the image. add returns the named images with it, and is called with databaseMu locked.
-func (w *ImageWriter) finish(index uint64, add func(Image, Images) Images) error {
+// finish completes the image. add returns the named images with it, given the chunks of the last checkpoint.
+func (w *ImageWriter) finish(index uint64, add func(Image, Images, uint64) Images) error {
 	if err := w.flush(w.writeLast); err != nil {
 		return err
 	}
 	w.image.Index = index
-	if err := w.store.nameImage(w.image, add); err != nil {
+	if err := w.db.nameImage(w.image, add); err != nil {
 		return err
 	}
-	return w.store.dropUnneeded()
+	return w.db.dropUnneeded()
 }
 
 // nameImage is the commit point of finish.
-func (s *Store) nameImage(image Image, add func(Image, Images) Images) error {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	s.images.end(image.Generation)
-	named := add(image, s.Images())
-	if named == s.Images() {
+func (d *Database) nameImage(image Image, add func(Image, Images, uint64) Images) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.images.end(image.Generation)
+	named := add(image, d.Images(), d.last.ChunkCount)
+	if named == d.Images() {
 		return nil
 	}
-	return s.setImages(fmt.Sprintf("name the image of the list's first %d entries", image.Index), named)
+	return d.setImages(fmt.Sprintf("name the image of the list's first %d entries", image.Index), named)
 }
 
-// setImages replaces the named images. The caller holds databaseMu.
-func (s *Store) setImages(doing string, named Images) error {
-	if err := s.update(doing, named.write); err != nil {
+// setImages replaces the named images. The caller holds mu.
+func (d *Database) setImages(doing string, named Images) error {
+	if err := d.update(doing, named.write); err != nil {
 		return err
 	}
-	s.images.named.Store(&named)
+	d.images.named.Store(&named)
 	return nil
 }
 
 // Abort discards the image.
 func (w *ImageWriter) Abort() error {
-	w.store.databaseMu.Lock()
-	w.store.images.end(w.image.Generation)
-	w.store.databaseMu.Unlock()
-	return w.store.dropUnneeded()
+	w.db.endImage(w.image.Generation)
+	return w.db.dropUnneeded()
+}
+
+func (d *Database) endImage(generation uint32) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.images.end(generation)
 }
 
 // install returns the images after the checkpoint that installs the image.
@@ -235,34 +237,34 @@ const dropKeys = 64
 
 // dropUnneeded deletes data that is no longer needed (invariant 4). It uses bounded transactions
 // so that checkpoints are not delayed.
-func (s *Store) dropUnneeded() error {
+func (d *Database) dropUnneeded() error {
 	for more := true; more; {
 		var err error
-		if more, err = s.dropSome(); err != nil {
+		if more, err = d.dropSome(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Store) dropSome() (more bool, err error) {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
+func (d *Database) dropSome() (more bool, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	const doing = "drop what images stand for"
 	var chunks, pieces [][]byte
-	err = s.view(doing, func(tx kv.Tx) error {
-		chunks, pieces = s.images.unneeded(tx, s.diskLow.Load())
+	err = d.reader.view(doing, func(tx kv.Tx) error {
+		chunks, pieces = d.images.unneeded(tx, d.diskLow.Load())
 		return nil
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
-		err = s.update(doing, func(tx kv.Tx) error {
-			return errors.Join(s.deleteChunks(tx, chunks), deleteAll(tx, BucketImages, pieces))
+		err = d.update(doing, func(tx kv.Tx) error {
+			return errors.Join(d.deleteChunks(tx, chunks), deleteAll(tx, BucketImages, pieces))
 		})
 	}
 	return len(chunks) == dropKeys || len(pieces) == dropKeys, err
 }
 
-func (s *Store) deleteChunks(tx kv.Tx, keys [][]byte) error {
+func (d *Database) deleteChunks(tx kv.Tx, keys [][]byte) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -270,7 +272,7 @@ func (s *Store) deleteChunks(tx kv.Tx, keys [][]byte) error {
 		return err
 	}
 	for _, key := range keys {
-		if _, err := s.front.references.drop(tx, s.storeFiles, key); err != nil {
+		if _, err := d.front.references.drop(tx, d.files, key); err != nil {
 			return err
 		}
 	}

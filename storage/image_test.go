@@ -32,7 +32,7 @@ func piecesOf(index uint64) (pieces []Piece) {
 }
 
 func (w *world) writeImage(index uint64) (*ImageWriter, error) {
-	image, err := w.store.BeginImage()
+	image, err := w.store.DB.BeginImage()
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (w *world) images(acked *uint64) error {
 			numbers = append(numbers, chunks)
 		}
 		c.ChunkCount, c.Chunks, c.Image, c.ImageIndex = to, chunksOf(numbers), image, index
-		return w.store.Checkpoint(c)
+		return w.store.DB.Checkpoint(c)
 	}
 	for n := range uint64(5) {
 		if err := grow(chunks+3, nil, 0); err != nil {
@@ -107,7 +107,7 @@ func (w *world) images(acked *uint64) error {
 
 // checkImages checks the invariants in image.go.
 func (w *world) checkImages(acked uint64) error {
-	named, last := w.store.Images(), w.store.last
+	named, last := w.store.DB.Images(), w.store.DB.last
 	if named.Newest.Index < acked {
 		return fmt.Errorf("the newest image has index %d, but index %d was acknowledged", named.Newest.Index, acked)
 	}
@@ -133,7 +133,7 @@ func (w *world) checkImages(acked uint64) error {
 			return fmt.Errorf("the image of index %d has %d pieces, want %d", image.Index, image.Pieces, len(want))
 		}
 		for _, p := range want {
-			if data, err := w.store.ImagePiece(image.Generation, p.Number); err != nil || !bytes.Equal(data, p.Data) {
+			if data, err := w.store.Reader.ImagePiece(image.Generation, p.Number); err != nil || !bytes.Equal(data, p.Data) {
 				return fmt.Errorf("piece %d of the image of index %d: %d bytes, %w", p.Number, image.Index, len(data), err)
 			}
 		}
@@ -143,8 +143,8 @@ func (w *world) checkImages(acked uint64) error {
 
 // leftovers counts the keys that are no longer needed.
 func (w *world) leftovers() (n int) {
-	_ = w.store.db.View(func(tx kv.Tx) error {
-		n = len(w.store.images.chunksBelow(tx, w.store.Images().Kept, dropKeys, w.store.diskLow.Load())) + len(w.store.images.unneededPieces(tx))
+	_ = w.store.Reader.db.View(func(tx kv.Tx) error {
+		n = len(w.store.DB.images.chunksBelow(tx, w.store.DB.Images().Kept, dropKeys, w.store.DB.diskLow.Load())) + len(w.store.DB.images.unneededPieces(tx))
 		return nil
 	})
 	return n
@@ -158,7 +158,7 @@ func TestImagesReplaceTheFrontOfTheList(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, w.checkImages(acked))
-	if named := w.store.Images(); named.Kept != 50 || named.Newest.Index != acked {
+	if named := w.store.DB.Images(); named.Kept != 50 || named.Newest.Index != acked {
 		t.Errorf("at the end %+v", named)
 	}
 	if n := w.leftovers(); n != 0 {
@@ -196,7 +196,7 @@ func TestWhateverFailsThereIsNoGapBetweenImageAndChunks(t *testing.T) {
 			t.Fatalf("operation %d: %v", n, err)
 		}
 		// The next image deletes the leftovers.
-		index := w.store.Images().Newest.Index + 1
+		index := w.store.DB.Images().Newest.Index + 1
 		image, err := w.writeImage(index)
 		must(t, err)
 		must(t, image.Finish(index))
@@ -217,17 +217,17 @@ func TestManyChunksAreDroppedInSmallTransactions(t *testing.T) {
 	}
 	c := w.freeze(1)
 	c.Chunks, c.ChunkCount = chunks, count
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	before := w.store.Stats().Transactions
 	for index := range uint64(2) { // the first image keeps all chunks, because no other image covers them
 		image, err := w.writeImage(count*protocol.ChunkEntries + index)
 		must(t, err)
 		must(t, image.Finish(count*protocol.ChunkEntries+index))
-		if kept := w.store.Images().Kept; index == 0 && kept != 0 {
+		if kept := w.store.DB.Images().Kept; index == 0 && kept != 0 {
 			t.Errorf("chunks below %d are dropped, but a transfer in flight may need them", kept)
 		}
 	}
-	if kept := w.store.Images().Kept; kept != count || w.leftovers() != 0 {
+	if kept := w.store.DB.Images().Kept; kept != count || w.leftovers() != 0 {
 		t.Errorf("chunks below %d are dropped, %d keys are left", kept, w.leftovers())
 	}
 	if n := w.store.Stats().Transactions - before; n != 2+2+4 {
@@ -240,11 +240,11 @@ func TestAMissingPieceOfANamedImageIsDamage(t *testing.T) {
 	image, err := w.writeImage(2)
 	must(t, err)
 	must(t, image.Finish(2))
-	if data, err := w.store.ImagePiece(9, 0); data != nil || err != nil {
+	if data, err := w.store.Reader.ImagePiece(9, 0); data != nil || err != nil {
 		t.Errorf("an unknown image: %v, %v", data, err)
 	}
 	w.dbs.Damage(testDB, BucketImages, PieceKey(1, 1), lose)
-	if _, err := w.store.ImagePiece(1, 1); !errors.Is(err, ErrCorrupt) {
+	if _, err := w.store.Reader.ImagePiece(1, 1); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a lost piece: %v", err)
 	}
 	w.kill()
@@ -336,7 +336,7 @@ func (t countedTx) Keys(b kv.Bucket, from []byte, do func([]byte) error) error {
 // Damage within an image would otherwise prevent the use of all others.
 func TestAnImageIsNotWalkedWhenAStoreIsOpened(t *testing.T) {
 	w := opened1(t)
-	image, err := w.store.BeginImage()
+	image, err := w.store.DB.BeginImage()
 	for n := range uint32(1000) {
 		err = errors.Join(err, image.Put(Piece{Number: n, Data: []byte("piece"), Bytes: 5}))
 	}

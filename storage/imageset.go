@@ -11,7 +11,7 @@ import (
 
 // imageSet knows which images and chunks a store must keep, and so which it may delete (invariant 4 in image.go).
 //
-// Store.databaseMu guards all fields, except that named may be read without it. The holds share the lock
+// Database.mu guards all fields, except that named may be read without it. The holds share the lock
 // of the transactions, so that no hold begins between the choice of the keys to delete and their deletion.
 type imageSet struct {
 	named      atomic.Pointer[Images] // replaced only after the transaction that names them is durable
@@ -90,7 +90,7 @@ func (set *imageSet) hold(h *Hold) {
 	set.holds[h] = true
 }
 
-// firstHeldChunk returns the number below which chunks may be deleted, at most kept. diskLow is Store.diskLow.
+// firstHeldChunk returns the number below which chunks may be deleted, at most kept. diskLow is Database.diskLow.
 func (set *imageSet) firstHeldChunk(kept uint64, diskLow bool) uint64 {
 	if diskLow && set.current().Newest.Index == 0 { // a trim must free space; a slow reader gets an error
 		return kept

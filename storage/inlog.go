@@ -146,16 +146,16 @@ func inLogSum(b kv.Bucket, key, value []byte) uint32 { return checksum(b+" in lo
 // lastReference returns the end of the last bytes in the log that the database refers to, or the
 // zero Position if there are none. These bytes are durable (invariant 1). It ignores damaged
 // values, which are reported when they are read.
-func (s *Store) lastReference() (last Position, err error) {
-	err = s.viewAgain(func(tx kv.Tx) error {
+func (r *Reader) lastReference() (last Position, err error) {
+	err = r.viewAgain(func(tx kv.Tx) error {
 		add := func(b kv.Bucket, key []byte) {
 			value, inLog, _ := unsealed(b, key, tx.Get(b, key))
 			if !inLog {
 				return
 			}
 			v, _ := decodeInLog(value) // without references after an error
-			for _, r := range v.refs {
-				if end := (Position{Segment: r.segment, Offset: r.end()}); last.Less(end) {
+			for _, at := range v.refs {
+				if end := (Position{Segment: at.segment, Offset: at.end()}); last.Less(end) {
 					last = end
 				}
 			}

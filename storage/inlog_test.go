@@ -47,7 +47,7 @@ func TestAProgramOfFormat1RefusesAStoreOfFormat2(t *testing.T) {
 	w := opened1(t)
 	must(t, w.commit(vote(5, 1)))
 	must(t, w.save(w.freeze(1)))
-	if st := w.store.last; st.Votes != 0 || st.VotesSum == 0 {
+	if st := w.store.DB.last; st.Votes != 0 || st.VotesSum == 0 {
 		t.Errorf("%d votes with the sum %x: a program for format 1 would accept the store", st.Votes, st.VotesSum)
 	}
 }
@@ -56,17 +56,17 @@ func TestAProgramOfFormat1RefusesAStoreOfFormat2(t *testing.T) {
 // transactions. The segments that these refer to must be kept too.
 func TestReferencesOfAllTransactionsKeepTheLog(t *testing.T) {
 	w := opened1(t)
-	w.store.transactionBytes, w.store.front.logBytes = 1, 1<<20
+	w.store.DB.transactionBytes, w.store.DB.front.logBytes = 1, 1<<20
 	votesIn(t, w, 1, 2)
 	c := w.freeze(2)
 	entries := []protocol.Extract{{Instance: 1, Block: vote(5, 1).Vote.Value}}
-	c.Chunks = []Chunk{{Number: 0, InLog: w.store.Find(entries)}, {Number: 1, Data: []byte("first")}, {Number: 2, Data: []byte("second")}}
-	must(t, w.store.Checkpoint(c))
+	c.Chunks = []Chunk{{Number: 0, InLog: w.store.DB.Find(entries)}, {Number: 1, Data: []byte("first")}, {Number: 2, Data: []byte("second")}}
+	must(t, w.store.DB.Checkpoint(c))
 	if n := w.store.Stats().Transactions; n != 2 {
 		t.Fatalf("the checkpoint took %d transactions, want 2", n)
 	}
 	votesIn(t, w, 3, 80)
-	must(t, w.store.Checkpoint(w.freeze(80)))
+	must(t, w.store.DB.Checkpoint(w.freeze(80)))
 	if data, err := w.store.Chunk(0); err != nil || string(data) != string(vote(5, 1).Vote.Value) {
 		t.Errorf("chunk 0 has %d bytes, %v", len(data), err)
 	}
@@ -81,12 +81,12 @@ func TestAListThatStandsStillDoesNotKeepTheLog(t *testing.T) {
 		votesIn(t, w, i, i)
 		c := w.freeze(i)
 		c.HeadTail, c.HeadEntries = 0, last
-		must(t, w.store.Checkpoint(c))
+		must(t, w.store.DB.Checkpoint(c))
 	}
-	if n, segments := len(w.store.votes.at), w.segments(); n > 2 || segments > 6 {
+	if n, segments := len(w.store.log.votes.at), w.segments(); n > 2 || segments > 6 {
 		t.Errorf("%d votes and %d segments are kept for one entry", n, segments)
 	}
-	if _, head, err := w.store.Head(); err != nil || len(head) == 0 {
+	if _, head, err := w.store.Reader.Head(); err != nil || len(head) == 0 {
 		t.Errorf("a head of %d bytes, %v", len(head), err)
 	}
 }
@@ -119,8 +119,8 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
-	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.front.references[0].segment)
-	pin, err := w.store.Pin()
+	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.DB.front.references[0].segment)
+	pin, err := w.store.DB.Pin()
 	must(t, err)
 	must(t, w.shortenAll())
 	for i := protocol.Instance(2); w.segments() < 4 && i < 3000; i++ {
@@ -141,20 +141,20 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 // A start indexes no vote that the checkpoint has applied, so only the head's own reference keeps the segment.
 func TestAHeadKeepsItsSegmentAfterARestart(t *testing.T) {
 	w := opened1(t)
-	w.store.front.logBytes = 1 << 20
+	w.store.DB.front.logBytes = 1 << 20
 	votesIn(t, w, 1, 80)
 	value := vote(5, 1).Vote.Value
 	c := w.freeze(80)
 	c.Head, c.HeadTail, c.HeadEntries = []byte("<>"), 1, []protocol.Extract{{Instance: 1, Block: value}}
-	must(t, w.store.Checkpoint(c))
-	if w.store.last.Covers.Segment < 2 {
+	must(t, w.store.DB.Checkpoint(c))
+	if w.store.DB.last.Covers.Segment < 2 {
 		t.Fatal("the replay begins in the head's segment")
 	}
 	for range 2 { // the second start finds what the first one has left
 		reopened(t, w)
-		_, err := w.store.ReleaseSpace()
+		_, err := w.store.DB.ReleaseSpace()
 		must(t, err)
-		if _, head, err := w.store.Head(); err != nil || string(head) != "<"+string(value)+">" {
+		if _, head, err := w.store.Reader.Head(); err != nil || string(head) != "<"+string(value)+">" {
 			t.Fatalf("a head of %d bytes, %v", len(head), err)
 		}
 	}
@@ -162,8 +162,8 @@ func TestAHeadKeepsItsSegmentAfterARestart(t *testing.T) {
 
 func TestAPinThatMakesTheLogTooLongIsLost(t *testing.T) {
 	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
-	w.store.front.logBytes = 2 * w.segmentBytes
-	pin, err := w.store.Pin()
+	w.store.DB.front.logBytes = 2 * w.segmentBytes
+	pin, err := w.store.DB.Pin()
 	must(t, err)
 	for i := protocol.Instance(1); i <= 8; i++ {
 		voted := vote(5, i)
@@ -171,7 +171,7 @@ func TestAPinThatMakesTheLogTooLongIsLost(t *testing.T) {
 		must(t, w.commit(voted))
 	}
 	must(t, w.save(w.freeze(8)))
-	if w.store.Pinned() {
+	if w.store.DB.Pinned() {
 		t.Errorf("the pin keeps %d segments", w.segments())
 	}
 	pin.Release()
@@ -184,14 +184,14 @@ func TestTheExcessIsTheOldestChunksBeyondTheLimit(t *testing.T) {
 		votesIn(t, w, i, i)
 		must(t, w.leave(uint64(i-1), i))
 	}
-	for i := protocol.Instance(4); w.store.Backlog() == 0; i++ {
-		if votesIn(t, w, i, i); i > 3000 || w.store.Backlog() == 0 && w.store.FirstExcess(math.MaxInt) != nil {
-			t.Fatalf("after %d votes there is no backlog, and the excess is %v", i, w.store.FirstExcess(math.MaxInt))
+	for i := protocol.Instance(4); w.store.DB.Backlog() == 0; i++ {
+		if votesIn(t, w, i, i); i > 3000 || w.store.DB.Backlog() == 0 && w.store.DB.FirstExcess(math.MaxInt) != nil {
+			t.Fatalf("after %d votes there is no backlog, and the excess is %v", i, w.store.DB.FirstExcess(math.MaxInt))
 		}
 	}
 	votesIn(t, w, 3001, 3001)
 	must(t, w.leave(3, 3001))
-	if some, all := w.store.FirstExcess(2), w.store.FirstExcess(math.MaxInt); !slices.Equal(some, []uint64{0, 1}) || !slices.Equal(all, []uint64{0, 1, 2}) {
+	if some, all := w.store.DB.FirstExcess(2), w.store.DB.FirstExcess(math.MaxInt); !slices.Equal(some, []uint64{0, 1}) || !slices.Equal(all, []uint64{0, 1, 2}) {
 		t.Errorf("the first two are %v, and all are %v", some, all)
 	}
 }
@@ -202,7 +202,7 @@ func (w *world) shortenAll() error {
 	for n, data := range w.reference.chunks {
 		chunks = append(chunks, Chunk{Number: n, Data: data})
 	}
-	return w.store.MoveChunks(chunks)
+	return w.store.DB.MoveChunks(chunks)
 }
 
 func TestWhatWasDecidedInThePlaceOfOurVoteIsNotLookedForInIt(t *testing.T) {
@@ -217,11 +217,11 @@ func TestWhatWasDecidedInThePlaceOfOurVoteIsNotLookedForInIt(t *testing.T) {
 		"an unknown origin": {Block: mine},
 		"a longer one":      {Instance: 1, Block: append(mine[:len(mine):len(mine)], 0)},
 	} {
-		if w.store.Find([]protocol.Extract{x}) != nil {
+		if w.store.DB.Find([]protocol.Extract{x}) != nil {
 			t.Errorf("%s was found", what)
 		}
 	}
-	if w.store.Find([]protocol.Extract{{Instance: 1, Block: mine}}) == nil {
+	if w.store.DB.Find([]protocol.Extract{{Instance: 1, Block: mine}}) == nil {
 		t.Error(fmt.Errorf("the vote's own value was not found"))
 	}
 }
@@ -244,7 +244,7 @@ func TestAChecksumIsTheSameWithAndWithoutTheVote(t *testing.T) {
 		for _, from := range []int{0, 1, longBlock, 2 * longBlock, 2*longBlock + 1} {
 			for _, to := range []int{len(v), len(v) - 1} {
 				for _, i := range []protocol.Instance{1, 2} { // there is no vote for 2
-					if got, want := w.store.Extend(7, i, v[from:to]), crc.Extend(7, v[from:to]); got != want {
+					if got, want := w.store.DB.Extend(7, i, v[from:to]), crc.Extend(7, v[from:to]); got != want {
 						t.Errorf("value %d, instance %d, bytes %d to %d: %x, want %x", n, i, from, to, got, want)
 					}
 				}
@@ -257,18 +257,18 @@ func TestTheEndOfAVoteIsNotReadAgain(t *testing.T) {
 	w, voted := longVote(t)
 	want := crc.Of(voted[9:])
 	voted[longBlock]++
-	if got := w.store.Extend(0, 1, voted[9:]); got != want {
+	if got := w.store.DB.Extend(0, 1, voted[9:]); got != want {
 		t.Errorf("%x, want %x, the checksum of the bytes in the log", got, want)
 	}
 }
 
 func TestAHeadWithLongEntriesMatchesItsChecksum(t *testing.T) {
 	w, voted := longVote(t)
-	for _, w.store.shortHead = range []int{1, 1 << 20} { // as references, and as a copy
+	for _, w.store.DB.shortHead = range []int{1, 1 << 20} { // as references, and as a copy
 		c := w.freeze(1)
 		c.Head, c.HeadTail, c.HeadEntries = []byte("<>"), 1, []protocol.Extract{{Instance: 1, Offset: 9, Block: voted[9:]}}
-		must(t, w.store.Checkpoint(c))
-		if _, head, err := w.store.Head(); err != nil || string(head) != "<"+string(voted[9:])+">" {
+		must(t, w.store.DB.Checkpoint(c))
+		if _, head, err := w.store.Reader.Head(); err != nil || string(head) != "<"+string(voted[9:])+">" {
 			t.Errorf("a head of %d bytes, %v", len(head), err)
 		}
 	}

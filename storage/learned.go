@@ -17,12 +17,12 @@ import (
 
 // Learned returns the last instance whose decision is durable, in the checkpoint or in the log. A start
 // restores all decisions up to it, if the caller has recorded them in order and without gaps.
-func (s *Store) Learned() protocol.Instance { return protocol.Instance(s.learned.Load()) }
+func (s *Store) Learned() protocol.Instance { return protocol.Instance(s.log.learned.Load()) }
 
 // raiseLearned may be called by a commit and a checkpoint at the same time.
-func (s *Store) raiseLearned(i protocol.Instance) {
-	for old := s.Learned(); old < i; old = s.Learned() {
-		s.learned.CompareAndSwap(uint64(old), uint64(i))
+func (l *recordLog) raiseLearned(i protocol.Instance) {
+	for old := l.learned.Load(); old < uint64(i); old = l.learned.Load() {
+		l.learned.CompareAndSwap(old, uint64(i))
 	}
 }
 

@@ -114,12 +114,12 @@ func TestAChunkIsReadIntoTheCallersBuffer(t *testing.T) {
 	must(t, w.putChunks(1))
 	buffer := make([]byte, 4096)
 	for number := range uint64(2) {
-		data, err := w.store.ChunkInto(buffer, number)
+		data, err := w.store.Reader.ChunkInto(buffer, number)
 		if err != nil || !bytes.Equal(data, w.reference.chunks[number]) || &data[0] != &buffer[0] {
 			t.Errorf("chunk %d has other bytes, or is not in the buffer: %v", number, err)
 		}
 	}
-	if data, err := w.store.ChunkInto(buffer, 2); data != nil || err != nil {
+	if data, err := w.store.Reader.ChunkInto(buffer, 2); data != nil || err != nil {
 		t.Errorf("%d bytes for a chunk that the store does not have, %v", len(data), err)
 	}
 }
@@ -152,9 +152,9 @@ func TestAReferenceOfMoreThan4GiBIsDamageOn32Bits(t *testing.T) {
 func TestFindReturnsNoMoreReferencesThanAChunkHasEntries(t *testing.T) {
 	w := opened1(t)
 	votesIn(t, w, 1, 1)
-	x := protocol.Extract{Instance: 1, Block: w.store.votes.at[1].value}
+	x := protocol.Extract{Instance: 1, Block: w.store.log.votes.at[1].value}
 	for n, want := range map[int]bool{protocol.ChunkEntries: true, protocol.ChunkEntries + 1: false} {
-		if found := w.store.Find(slices.Repeat([]protocol.Extract{x}, n)) != nil; found != want {
+		if found := w.store.DB.Find(slices.Repeat([]protocol.Extract{x}, n)) != nil; found != want {
 			t.Errorf("%d pieces: found is %v", n, found)
 		}
 	}

@@ -15,7 +15,7 @@ func votesOfFormat1(votes ...*protocol.Voted) change {
 		db, err := w.dbs.Open(testDB, false)
 		must(t, err)
 		must(t, db.Update(func(tx kv.Tx) error {
-			st, _, err := w.store.readState(tx)
+			st, _, err := w.store.files.readState(tx)
 			must(t, err)
 			st.Votes, st.VotesSum = 0, 0
 			for _, v := range votes {

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"syscall"
 
-	"paxos/internal/base/crc"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/sys/system"
@@ -47,7 +46,7 @@ type Options struct {
 	// transaction. The last one may exceed it. Checkpoint and PutChunks may write four times as much. The default is 1 MiB.
 	TransactionBytes int
 	// LogBytes is the size of the log beyond which the oldest values are due to move to the
-	// database; see Store.FirstExcess. The default is 1 GiB. Files for reuse take up to half as much again.
+	// database; see Database.FirstExcess. The default is 1 GiB. Files for reuse take up to half as much again.
 	LogBytes int64
 	// RandomStore generates the ID of a new store. The default uses a generator
 	// seeded by the operating system.
@@ -127,17 +126,17 @@ func Open(o Options) (*Store, Restored, error) {
 func newStore(o Options, id Identity) *Store {
 	files := newStoreFiles(o.FS, o.Dir, id)
 	firstErr := &firstError{dir: o.Dir}
-	return &Store{
-		Notes:            Notes{files: files, firstErr: firstErr},
-		storeFiles:       files,
-		firstErr:         firstErr,
-		journal:          o.Journal,
-		onDamage:         o.OnDamage,
+	log, counters := &recordLog{journal: o.Journal}, new(counters)
+	reader := &Reader{files: files, log: log, counters: counters, firstErr: firstErr, onDamage: o.OnDamage}
+	db := &Database{
+		files: files, log: log, reader: reader, counters: counters, firstErr: firstErr,
 		transactionBytes: cmp.Or(o.TransactionBytes, defaultTransactionBytes),
 		shortHead:        minHeadInLog,
 		front:            logFront{logBytes: cmp.Or(o.LogBytes, defaultLogBytes), pins: make(map[*Pin]uint64)},
 		images:           imageSet{writing: make(map[uint32]bool), holds: make(map[*Hold]bool)},
 	}
+	notes := Notes{files: files, firstErr: firstErr}
+	return &Store{DB: db, Reader: reader, Notes: notes, files: files, log: log, counters: counters, firstErr: firstErr}
 }
 
 // openError adds the folder and the remedy to an error of Open.
@@ -163,7 +162,7 @@ func (s *Store) open(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	// The log may still lack records that a shared journal could not read when it was opened.
-	unread := s.journal.Replay(s.logDir())
+	unread := s.log.journal.Replay(s.files.logDir())
 	if !diskread.IsBadBlock(unread) {
 		if err := cmp.Or(unread, refuseLinked(o)); err != nil {
 			return Restored{}, err
@@ -199,18 +198,18 @@ func (s *Store) lockFolder(o Options) error {
 // identify reads the identity, or formats the folder, and checks that this store may take part.
 func (s *Store) identify(o Options) (err error) {
 	// Read again under the lock: another process may have created or replaced the store meanwhile.
-	s.identity, err = readIdentityFile(o)
+	s.files.identity, err = readIdentityFile(o)
 	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
 	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {
-		s.identity, err = format(o, nil)
+		s.files.identity, err = format(o, nil)
 	}
 	if err != nil {
 		return err
 	}
-	if err := s.identity.check(o.Want, o.Dir); err != nil {
+	if err := s.files.identity.check(o.Want, o.Dir); err != nil {
 		return err
 	}
-	if verdict := datadir.Judge(o.FS, o.Dir, s.identity.Store); !verdict.Fit() {
+	if verdict := datadir.Judge(o.FS, o.Dir, s.files.identity.Store); !verdict.Fit() {
 		return verdict.Err
 	}
 	return nil
@@ -218,21 +217,21 @@ func (s *Store) identify(o Options) (err error) {
 
 // refuseMissingLog returns an error if the log has no file. Even that of a new store has one, and wal.Open would create the folder.
 func (s *Store) refuseMissingLog() error {
-	files, err := wal.Files(s.fs, s.logDir())
+	files, err := wal.Files(s.files.fs, s.files.logDir())
 	if err == nil && len(files) == 0 || datadir.IsAbsent(err) {
-		return fmt.Errorf("%w: the log is missing, %s has no segment: if it has a volume of its own, mount that", ErrCorrupt, s.logDir())
+		return fmt.Errorf("%w: the log is missing, %s has no segment: if it has a volume of its own, mount that", ErrCorrupt, s.files.logDir())
 	}
 	return err
 }
 
 // restore reads the checkpoint and replays the log on top of it.
 func (s *Store) restore(o Options) (Restored, error) {
-	r, err := s.readDatabase(o)
+	r, err := s.DB.open(o.OpenDB)
 	if err != nil {
 		return Restored{}, err
 	}
 	// After a kill, the checkpoint may be visible but not durable, and opening the log drops what it covers (rule 7).
-	if err := syncDatabase(s.db); err != nil {
+	if err := syncDatabase(s.Reader.db); err != nil {
 		return Restored{}, err
 	}
 	s.bound.open(s.Notes.load(boundName))    // opening the log syncs its folder, which makes a visible note durable
@@ -241,7 +240,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	}
 	var report wal.Report
 	log := s.replayOptions(o, r)
-	s.log, report, err = wal.Open(log, s.last.Covers, r.record)
+	s.log.Log, report, err = wal.Open(log, r.covers, r.record)
 	maySalvage := errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head)
 	if maySalvage {
 		return s.salvage(log, r, err)
@@ -254,9 +253,9 @@ func (s *Store) restore(o Options) (Restored, error) {
 		return Restored{}, err
 	}
 	restored := r.done(report)
-	s.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
+	s.log.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
 	// The log is whole, so the highest promise is known, and a missing bound can be written again (rule 14).
-	if err := s.bound.keep(s.storeFiles, restored.Promised); err != nil {
+	if err := s.bound.keep(s.files, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	return restored, s.indexVotes(r, restored.Votes)
@@ -264,10 +263,10 @@ func (s *Store) restore(o Options) (Restored, error) {
 
 // replayOptions returns the options that open the log for the checkpoint in the database.
 func (s *Store) replayOptions(o Options, r *replayedState) wal.Options {
-	log := logOptions(o, s.identity)
+	log := logOptions(o, s.files.identity)
 	log.Sync = o.Sync
-	log.KeepFrom = s.front.firstNeeded(s.last.Covers) // the database may refer to values before the start of the replay
-	log.Durable = s.lastReference                     // a batch that the database refers to was durable, so it cannot be torn
+	log.KeepFrom = s.DB.firstNeeded()    // the database may refer to values before the start of the replay
+	log.Durable = s.Reader.lastReference // a batch that the database refers to was durable, so it cannot be torn
 	log.Journal = o.Journal
 	log.OnGap = r.gap
 	return log
@@ -277,68 +276,12 @@ func (s *Store) replayOptions(o Options, r *replayedState) wal.Options {
 // store are only in the database and are written to the log again, because the next checkpoint holds no votes.
 // That checkpoint moves the store to format 2. Both steps may be interrupted anywhere.
 func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
-	s.votes.at = make(map[protocol.Instance]votePosition)
-	s.votes.checked = make(map[protocol.Instance]protocol.Vote)
-	s.pins.all = r.bindings
-	s.votes.end = s.log.End()
-	s.votes.highest = highest{promise: r.Promised, round: r.Round}
-	var again []protocol.Record
-	for _, v := range restored {
-		if at, found := r.valuePositions[v.Instance]; found {
-			s.votes.at[v.Instance] = votePosition{ballot: v.Ballot, value: v.Value, sum: crc.Of(v.Value), at: at, from: s.last.Covers}
-			continue
-		}
-		again = append(again, &protocol.Voted{Vote: v})
-	}
+	s.log.pins.open(r.bindings)
+	again := s.log.votes.open(r, restored, s.log.End())
 	if len(again) == 0 {
 		return nil
 	}
 	return s.commitAll(again)
-}
-
-// readDatabase opens the database and reads the checkpoint.
-//
-// If its newer meta page is damaged, bbolt goes back one transaction without an error. So no promise
-// or vote may depend on the last transaction. What follows depends on the transaction that is lost:
-//
-//   - A checkpoint or a move: the log is replayed from the older checkpoint. If a segment that
-//     it needs was dropped, the store is refused.
-//   - A checkpoint with a promise or binding that is not in the log: it was never sent, because
-//     a node logs what it has restored before a message relies on it.
-//   - A peer's checkpoint, an image or a repair: the work is done again, as after a crash before it.
-//   - The start of a recovery: the replay meets the damage again. The bound for the lost promises
-//     is not in the database (bound.go).
-//   - The end of a recovery: the store recovers again.
-//   - The first one of a new store: the database has no identity, and is refused.
-//   - The last one of a restore or rebuild: it is empty (see fill), so the list stays.
-func (s *Store) readDatabase(o Options) (r *replayedState, err error) {
-	if s.db, err = o.OpenDB(s.dbPath, false); errors.Is(err, kv.ErrAbsent) || errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, s.dbPath)
-	} else if err != nil {
-		return nil, err
-	}
-	r = newReplayedState()
-	return r, classify(s.db.View(func(tx kv.Tx) error { return s.readCheckpoint(tx, r) }))
-}
-
-// readCheckpoint reads the database and checks that it belongs to this store.
-func (s *Store) readCheckpoint(tx kv.Tx, r *replayedState) error {
-	if err := s.checkIdentity(tx); err != nil {
-		return err
-	}
-	st, head, err := s.readState(tx)
-	if err != nil {
-		return err
-	}
-	s.setLast(st)
-	if err := s.images.open(tx, s.storeFiles, &st); err != nil {
-		return err
-	}
-	if err := s.front.open(tx, s.storeFiles); err != nil {
-		return err
-	}
-	r.checkpoint(st, head)
-	return s.readVotes(tx, &st, r.vote)
 }
 
 // checkIdentity returns an error unless the database has the identity of this store.

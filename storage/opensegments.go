@@ -18,7 +18,7 @@ func newKeptFiles() chan struct{} {
 // openSegments reads sections from the log, and keeps their segments open: to open one costs as much as to read a section.
 //
 // Invariant: no dropped segment is open. It would keep its disk space, and on Windows its name. Reads hold
-// Store.logFrontMu for reading, and the drop calls closeBefore while it holds that lock for writing.
+// Reader.logFrontMu for reading, and the drop calls closeBefore while it holds that lock for writing.
 type openSegments struct {
 	mu    sync.Mutex             // is never held while waiting for the disk
 	files map[uint64]segmentFile // by their numbers

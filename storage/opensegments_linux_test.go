@@ -53,8 +53,8 @@ func (w *world) wantOpen(t *testing.T, when string, want int) {
 
 // dropChunk0 moves chunk 0 to the database, and lets a checkpoint drop its first segment.
 func (w *world) dropChunk0(t *testing.T) {
-	must(t, w.store.MoveChunks([]Chunk{textChunk(0, list.Encoding{})}))
-	must(t, w.store.Checkpoint(w.freeze(protocol.ChunkEntries/32)))
+	must(t, w.store.DB.MoveChunks([]Chunk{textChunk(0, list.Encoding{})}))
+	must(t, w.store.DB.Checkpoint(w.freeze(protocol.ChunkEntries/32)))
 }
 
 func TestASegmentStaysOpenUntilItIsDropped(t *testing.T) {
@@ -81,7 +81,7 @@ func TestSectionsAreReadWhenNoFurtherSegmentMayStayOpen(t *testing.T) {
 func TestASegmentIsOpenedAgainAfterAFailedRead(t *testing.T) {
 	w := withOpenSegments(t, 8)
 	w.wantReadable(t, "at first", 0, 1, 2)
-	must(t, w.store.segments.files[1].file.Close())
+	must(t, w.store.Reader.segments.files[1].file.Close())
 	w.wantReadable(t, "with a broken descriptor", 1, 2)
 	w.wantReadable(t, "afterwards", 0, 1, 2)
 	w.wantOpen(t, "afterwards", 2)
@@ -91,7 +91,7 @@ func TestASegmentIsOpenedAgainAfterAFailedRead(t *testing.T) {
 func TestASegmentThatTwoReadsOpenStaysOpenOnce(t *testing.T) {
 	w := withOpenSegments(t, 8)
 	for range 2 {
-		_, err := w.store.segments.openAndRead(w.store.logReader(), make([]byte, 0, 1), []ref{{segment: 1, bytes: 1, partial: true}})
+		_, err := w.store.Reader.segments.openAndRead(w.store.files.logReader(), make([]byte, 0, 1), []ref{{segment: 1, bytes: 1, partial: true}})
 		must(t, err)
 	}
 	w.wantOpen(t, "after both reads", 1)
@@ -100,7 +100,7 @@ func TestASegmentThatTwoReadsOpenStaysOpenOnce(t *testing.T) {
 func TestDamageIsFoundInASegmentThatIsOpen(t *testing.T) {
 	w := withOpenSegments(t, 8)
 	w.wantReadable(t, "at first", 0, 1, 2)
-	f, err := os.OpenFile(w.store.segments.files[1].path, os.O_WRONLY, 0)
+	f, err := os.OpenFile(w.store.Reader.segments.files[1].path, os.O_WRONLY, 0)
 	must(t, err)
 	defer f.Close()
 	_, err = f.WriteAt([]byte(strings.Repeat("?", 500)), 32<<10)
@@ -114,7 +114,7 @@ func TestReadersBesideADropGetTheirSectionsAndKeepNoDroppedSegment(t *testing.T)
 	for range 8 {
 		readers.Go(func() {
 			for range 200 {
-				if !w.store.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
+				if !w.store.Reader.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
 					t.Error("a read of the first section has failed")
 				}
 			}

@@ -22,30 +22,30 @@ type Pin struct {
 
 // Pin pins the current state of the database. It changes nothing, and its
 // errors do not end the store.
-func (s *Store) Pin() (*Pin, error) {
-	if err := s.firstErr.get(); err != nil {
+func (d *Database) Pin() (*Pin, error) {
+	if err := d.firstErr.get(); err != nil {
 		return nil, err
 	}
-	db, ok := s.db.(kv.Pinner)
+	db, ok := d.reader.db.(kv.Pinner)
 	if !ok {
 		return nil, errors.New("this database cannot be pinned")
 	}
-	s.databaseMu.Lock() // no checkpoint between the view and the record of the segments that it needs
-	defer s.databaseMu.Unlock()
+	d.mu.Lock() // no checkpoint between the view and the record of the segments that it needs
+	defer d.mu.Unlock()
 	held, err := db.Pin()
 	if err != nil {
 		return nil, fmt.Errorf("pin a view of the database: %w", err)
 	}
-	pin := &Pin{Pin: held, Durable: s.log.End(), updateSteps: s.counters.updateSteps.Load()}
-	s.front.pin(pin, s.last.Covers)
+	pin := &Pin{Pin: held, Durable: d.log.End(), updateSteps: d.counters.updateSteps.Load()}
+	d.front.pin(pin, d.last.Covers)
 	return pin, nil
 }
 
 // Pinned reports whether a pin is held.
-func (s *Store) Pinned() bool {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	return s.front.hasPins()
+func (d *Database) Pinned() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.front.hasPins()
 }
 
 // PinAnswer is the answer of a running process to a connection to its inspect socket: one line of

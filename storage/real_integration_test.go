@@ -31,7 +31,7 @@ func TestAReallyFullDiskEndsTheStoreAndLosesNothing(t *testing.T) {
 			c := w.freeze(protocol.Instance(n))
 			c.Chunks = []Chunk{{Number: n, Data: bytes.Repeat([]byte{byte(n)}, 100_000)}}
 			w.reference.may(c)
-			if err := w.store.Checkpoint(c); err != nil {
+			if err := w.store.DB.Checkpoint(c); err != nil {
 				return err
 			}
 			w.saved(c)

@@ -115,7 +115,7 @@ func TestACrashWithinACheckpointLeavesTheOldOneOrTheNew(t *testing.T) {
 		c.Chunks = chunksOf([]uint64{n, 100 + n, 200 + n})
 		old := w.copyOf(copied)
 		old.reference.may(c)
-		must(t, w.store.Checkpoint(c))
+		must(t, w.store.DB.Checkpoint(c))
 		after := image(t, w.real)
 		info, err := os.Stat(filepath.Join(w.real, DatabaseName))
 		must(t, err)
@@ -205,9 +205,9 @@ func TestTheVotesOfFormat1OutliveTheNextCheckpoint(t *testing.T) {
 			t.Errorf("opened %d times before: the votes are\n%swant\n%s", n, got.String(), want)
 		}
 		for range 2 { // drops the old segments of the log
-			must(t, s.Checkpoint(Checkpoint{
+			must(t, s.DB.Checkpoint(Checkpoint{
 				Covers: s.Covered(), Promised: r.Promised, Round: r.Round, Pins: r.Pins,
-				Applied: r.Applied, Head: r.Head, ChunkCount: s.last.ChunkCount,
+				Applied: r.Applied, Head: r.Head, ChunkCount: s.DB.last.ChunkCount,
 			}))
 			var b Batch
 			for range 200 {
@@ -291,7 +291,7 @@ func BenchmarkCheckpointOf4MiB(b *testing.B) {
 		for i := range c.Chunks {
 			c.Chunks[i].Number = uint64(c.Applied)*64 + uint64(i)
 		}
-		must(b, s.Checkpoint(c))
+		must(b, s.DB.Checkpoint(c))
 	}
 	must(b, s.Close(nil))
 }

@@ -95,11 +95,11 @@ func TestACheckpointThatOpenWouldRefuseIsNotWritten(t *testing.T) {
 		"pin against the log":        {Pins: []protocol.StoreBinding{otherStore(1).Pin}},
 	} {
 		c.Covers = covers
-		if got := panicOf(func() { _ = w.store.Checkpoint(c) }); !strings.HasPrefix(got, "storage: ") {
+		if got := panicOf(func() { _ = w.store.DB.Checkpoint(c) }); !strings.HasPrefix(got, "storage: ") {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
-	must(t, w.store.Checkpoint(Checkpoint{Covers: covers, Pins: []protocol.StoreBinding{binding(4).Pin}}))
+	must(t, w.store.DB.Checkpoint(Checkpoint{Covers: covers, Pins: []protocol.StoreBinding{binding(4).Pin}}))
 	if err := w.store.Commit(batchOf(otherStore(4))); !errors.Is(err, fs.ErrInvalid) {
 		t.Errorf("a pin against the checkpoint: %v", err)
 	}

@@ -11,40 +11,40 @@ const slackBytes = 32 << 20
 // little to return. Space that a Pin needs is returned by a call after the Pin's release.
 // After FreeSpares, it releases such a Pin itself.
 // It belongs to the goroutine that calls Checkpoint. An error is permanent (rule 9).
-func (s *Store) ReleaseSpace() (more bool, err error) {
-	if more, err := s.dropSome(); more || err != nil { // trimmed chunks that checkpoints have left
+func (d *Database) ReleaseSpace() (more bool, err error) {
+	if more, err := d.dropSome(); more || err != nil { // trimmed chunks that checkpoints have left
 		return more, err
 	}
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	if err := s.firstErr.get(); err != nil {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if err := d.firstErr.get(); err != nil {
 		return false, err
 	}
-	if s.diskLow.Load() { // a trim must free space; the reader continues in a new view, or gets an error
-		s.front.releaseOlderPins(s.counters.updateSteps.Load())
+	if d.diskLow.Load() { // a trim must free space; the reader continues in a new view, or gets an error
+		d.front.releaseOlderPins(d.counters.updateSteps.Load())
 	}
 	// Dropped chunks may have referred to the log, and an idle store has no next checkpoint.
-	if err := s.dropFront("deletion"); err != nil {
+	if err := d.dropFront("deletion"); err != nil {
 		return false, err
 	}
-	if s.log.Stats().Spares > spareFiles(s.front.maxBytes(s.log), s.log.SegmentBytes()) {
-		if err := s.freeSpares(); err != nil {
+	if d.log.Stats().Spares > spareFiles(d.front.maxBytes(d.log.Log), d.log.SegmentBytes()) {
+		if err := d.freeSpares(); err != nil {
 			return false, err
 		}
 	}
-	db, ok := s.db.(kv.Releaser)
+	db, ok := d.reader.db.(kv.Releaser)
 	if !ok {
 		return false, nil
 	}
-	slack := min(slackBytes, s.front.logBytes/4)
-	if s.diskLow.Load() { // appends are refused until the file system has the space
+	slack := min(slackBytes, d.front.logBytes/4)
+	if d.diskLow.Load() { // appends are refused until the file system has the space
 		slack = 0
 	}
 	if more, err = db.Release(slack); err != nil {
-		return false, s.firstErr.fail("release disk space", err)
+		return false, d.firstErr.fail("release disk space", err)
 	}
 	if !more {
-		s.diskLow.Store(false)
+		d.diskLow.Store(false)
 	}
 	return more, nil
 }

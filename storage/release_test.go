@@ -23,7 +23,7 @@ func (w *world) releaseSpace(t *testing.T) {
 	t.Helper()
 	for more := true; more; {
 		var err error
-		more, err = w.store.ReleaseSpace()
+		more, err = w.store.DB.ReleaseSpace()
 		must(t, err)
 	}
 }
@@ -37,7 +37,7 @@ func onDiskWithChunks(t *testing.T, count uint64, size int) (*world, Checkpoint)
 		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, size)})
 	}
 	c.ChunkCount = count
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	return w, c
 }
 
@@ -49,7 +49,7 @@ func TestTheSpaceOfDroppedChunksComesBack(t *testing.T) {
 	if w.releaseSpace(t); w.store.Stats().DatabaseBytes < count*size {
 		t.Errorf("%d bytes are left: the slack was released", w.store.Stats().DatabaseBytes)
 	}
-	must(t, w.store.FreeSpares()) // the disk is nearly full
+	must(t, w.store.DB.FreeSpares()) // the disk is nearly full
 	if w.releaseSpace(t); w.store.Stats().DatabaseBytes > (count-dropped+1)*size {
 		t.Errorf("%d bytes are left for %d chunks", w.store.Stats().DatabaseBytes, count-dropped)
 	}
@@ -67,7 +67,7 @@ func TestTheSpaceOfDroppedChunksComesBack(t *testing.T) {
 // longLog returns a store whose only chunk refers to the first of at least 12 segments.
 func longLog(t *testing.T) *world {
 	w := opened1(t)
-	w.store.front.logBytes = 100 * w.store.log.SegmentBytes()
+	w.store.DB.front.logBytes = 100 * w.store.log.SegmentBytes()
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
 	last := protocol.Instance(1)
@@ -76,7 +76,7 @@ func longLog(t *testing.T) *world {
 	}
 	c := w.freeze(last)
 	c.ChunkCount = 1
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	return w
 }
 
@@ -95,9 +95,9 @@ func TestLimitLogOnlyLowersTheLimit(t *testing.T) {
 	s := longLog(t).store
 	segment := s.log.SegmentBytes()
 	for _, c := range []struct{ limit, want int64 }{{10 * segment, 10}, {1, minLimitSegments}, {0, 100}, {200 * segment, 100}} {
-		s.LimitLog(c.limit)
-		if want := max(int64(s.log.End().Segment)-c.want, 0) * segment; s.Backlog() != want {
-			t.Errorf("limit %d: a backlog of %d bytes, want %d", c.limit, s.Backlog(), want)
+		s.DB.LimitLog(c.limit)
+		if want := max(int64(s.log.End().Segment)-c.want, 0) * segment; s.DB.Backlog() != want {
+			t.Errorf("limit %d: a backlog of %d bytes, want %d", c.limit, s.DB.Backlog(), want)
 		}
 	}
 }
@@ -107,18 +107,18 @@ func TestAPinDoesNotKeepATrimFromFreeingAFullDisk(t *testing.T) {
 	needs.Linux(t, "only Linux punches holes")
 	const count, dropped, size = 40, 36, 256 << 10
 	w, _ := onDiskWithChunks(t, count, size)
-	_, err := w.store.Pin()
+	_, err := w.store.DB.Pin()
 	must(t, err)
-	must(t, w.store.FreeSpares()) // the disk is nearly full
-	if w.releaseSpace(t); !w.store.Pinned() {
+	must(t, w.store.DB.FreeSpares()) // the disk is nearly full
+	if w.releaseSpace(t); !w.store.DB.Pinned() {
 		t.Error("a pin that keeps no space was released")
 	}
 	w.dropChunks(t, dropped)
-	if w.releaseSpace(t); !w.store.Pinned() {
+	if w.releaseSpace(t); !w.store.DB.Pinned() {
 		t.Error("a pin was released although the disk has room")
 	}
-	must(t, w.store.FreeSpares())
-	if w.releaseSpace(t); w.store.Pinned() || w.store.Stats().DatabaseBytes > (count-dropped+1)*size {
+	must(t, w.store.DB.FreeSpares())
+	if w.releaseSpace(t); w.store.DB.Pinned() || w.store.Stats().DatabaseBytes > (count-dropped+1)*size {
 		t.Errorf("%d bytes are left for %d chunks", w.store.Stats().DatabaseBytes, count-dropped)
 	}
 	must(t, w.store.Close(nil))

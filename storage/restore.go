@@ -36,6 +36,7 @@ type Restored struct {
 // state only grow, so records that the checkpoint already reflects may be replayed again.
 type replayedState struct {
 	Restored
+	covers         Position // where the replay begins
 	votes          map[protocol.Instance]protocol.Vote
 	valuePositions map[protocol.Instance]Position // positions of the votes' values in the log
 	bindings       bindings
@@ -54,6 +55,7 @@ func newReplayedState() *replayedState {
 
 // checkpoint sets the state to that of a checkpoint.
 func (r *replayedState) checkpoint(st state, head []byte) {
+	r.covers = st.Covers
 	r.Promised = st.Promised
 	r.Round = st.Round
 	r.Applied = st.Applied

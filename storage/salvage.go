@@ -5,7 +5,6 @@ import (
 
 	"paxos/internal/folder/diskread"
 	"paxos/protocol"
-	"paxos/storage/kv"
 	"paxos/wal"
 )
 
@@ -23,70 +22,64 @@ import (
 // salvageIncarnation is in the ballot that a salvage promises. No proposer has it in practice.
 const salvageIncarnation = 0
 
-// writeState replaces the state of the last checkpoint, and nothing else. The caller holds databaseMu.
-func (s *Store) writeState(doing string, next state) error {
-	err := s.update(doing, func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyState), next.encode()) })
-	if err == nil {
-		s.setLast(next)
-	}
-	return err
-}
-
-// setLast records the state that is durable in the database.
-func (s *Store) setLast(st state) {
-	s.last = st
-	s.raiseLearned(st.Applied)
-}
-
 // salvage opens a store whose log was refused because of damage. Until its last
 // step, the checkpoint still points before the damage, and a crash leads here again.
 func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Restored, err error) {
-	if s.identity.Role.Votes() && !s.bound.proven {
+	if s.files.identity.Role.Votes() && !s.bound.proven {
 		return Restored{}, s.bound.refuseSalvage(damage)
 	}
 	r.salvaged = true // the promise of an earlier salvage may be among the lost records
-	if s.log, err = wal.Salvage(log, s.last.Covers, r.record); errors.Is(err, wal.ErrCorrupt) {
+	if s.log.Log, err = wal.Salvage(log, r.covers, r.record); errors.Is(err, wal.ErrCorrupt) {
 		return Restored{}, damage
 	} else if err != nil {
 		return Restored{}, err
 	}
-	next := s.last
-	s.salvagedAt = s.log.End()
-	if s.identity.Role.Votes() {
-		r.Promised = s.bound.salvageBallot(r.Promised, s.identity.ID)
+	end := s.log.End()
+	if s.files.identity.Role.Votes() {
+		r.Promised = s.bound.salvageBallot(r.Promised, s.files.identity.ID)
 		r.Recovering = true
-		next.recovering = next.recovering || !diskread.IsBadBlock(damage)
-		s.unread = diskread.IsBadBlock(damage) || s.log.Unread()
 	}
-	restored := r.done(wal.Report{End: s.salvagedAt})
+	restored := r.done(wal.Report{End: end})
 	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
-	if err := s.bound.keep(s.storeFiles, restored.Promised); err != nil {
+	if err := s.bound.keep(s.files, restored.Promised); err != nil {
 		return Restored{}, err
 	}
 	clear(r.valuePositions) // replay will begin after them, so all votes are written again
 	if err := s.indexVotes(r, restored.Votes); err != nil {
 		return Restored{}, err
 	}
-	if s.identity.Role.Votes() { // a start that can read the whole log must find this promise, too
+	if s.files.identity.Role.Votes() { // a start that can read the whole log must find this promise, too
 		var b Batch
 		b.Add(&protocol.Promised{Ballot: restored.Promised})
 		if err := s.Commit(&b); err != nil {
 			return Restored{}, err
 		}
 	}
-	next.Covers = s.salvagedAt
+	s.Notes.countRepair()
+	return restored, s.DB.skipDamage(restored)
+}
+
+// skipDamage is the last step of a salvage: it moves the start of the replay to the end of the salvaged log.
+func (d *Database) skipDamage(restored Restored) error {
+	damage := restored.Salvaged
+	d.salvagedAt = restored.Log.End
+	next := d.last
+	if d.files.identity.Role.Votes() {
+		next.recovering = next.recovering || !diskread.IsBadBlock(damage)
+		d.unread = diskread.IsBadBlock(damage) || d.log.Unread()
+	}
+	next.Covers = d.salvagedAt
 	next.Promised = restored.Promised
 	next.Round = restored.Round
 	next.bindings = protocol.NewStoreBindings(restored.Pins).List()
-	if s.unread {
-		s.keepUnread(&next)
+	if d.unread {
+		d.keepUnread(&next)
 	}
-	s.Notes.countRepair()
-	if err := s.writeState("continue after the damage in the log", next); err != nil || s.unread {
-		return restored, err
+	if err := d.writeState("continue after the damage in the log", next); err != nil || d.unread {
+		return err
 	}
-	return restored, s.releaseJournal()
+	return d.releaseJournal()
 }
 
 // SyncEnd makes the recorded end of the log durable; see wal.Log.SyncEnd. An error is permanent (rule 9).

@@ -76,7 +76,7 @@ func TestAStoreIsRecoveringUntilACheckpointEndsThat(t *testing.T) {
 	r, err := w.openRepairing(nil)
 	must(t, err)
 	for _, recovered := range []bool{false, true} {
-		must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Pins: r.Pins, Recovered: recovered}))
+		must(t, w.store.DB.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Pins: r.Pins, Recovered: recovered}))
 		if r = reopened(t, w); r.Recovering == recovered || r.Salvaged != nil {
 			t.Errorf("after a checkpoint with Recovered %v: recovering: %v, salvaged: %v", recovered, r.Recovering, r.Salvaged)
 		}

@@ -14,7 +14,7 @@ import (
 // Reading damaged data returns ErrCorrupt.
 type Saved struct {
 	open     kv.Opener
-	store    *Store
+	db       *Database
 	restored Restored
 }
 
@@ -53,38 +53,38 @@ func openSaved(o Options) (*Saved, error) {
 		return nil, err
 	}
 	s := newStore(Options{FS: o.FS, Dir: o.Dir}, id)
-	s.readOnly = true
-	r, err := s.readDatabase(o)
+	s.Reader.readOnly = true
+	r, err := s.DB.open(o.OpenDB)
 	if err != nil {
 		return nil, errors.Join(err, s.release())
 	}
-	return &Saved{open: o.OpenDB, store: s, restored: r.done(r.Log)}, nil
+	return &Saved{open: o.OpenDB, db: s.DB, restored: r.done(r.Log)}, nil
 }
 
 // Identity returns the identity of the store.
-func (s *Saved) Identity() Identity { return s.store.identity }
+func (s *Saved) Identity() Identity { return s.db.files.identity }
 
 // Applied returns the instance up to which the list is applied.
 func (s *Saved) Applied() protocol.Instance { return s.restored.Applied }
 
 // Recovering reports whether the store may have lost votes; see Restored.
-func (s *Saved) Recovering() bool { return s.store.last.recovering }
+func (s *Saved) Recovering() bool { return s.db.last.recovering }
 
 // Head returns the head of the list, or nil if there is none.
 func (s *Saved) Head() []byte { return s.restored.Head }
 
 // ChunkCount returns the number of chunks that the head needs, numbered from 0.
-func (s *Saved) ChunkCount() uint64 { return s.store.last.ChunkCount }
+func (s *Saved) ChunkCount() uint64 { return s.db.last.ChunkCount }
 
 // Images returns the images that cover the front of the list. An image may cover more entries
 // than the head has, because images are written independently of checkpoints.
-func (s *Saved) Images() Images { return s.store.Images() }
+func (s *Saved) Images() Images { return s.db.Images() }
 
 // Piece returns a piece of an image in Images.
 func (s *Saved) Piece(i Image, number uint32) ([]byte, error) {
-	data, err := s.store.ImagePiece(i.Generation, number)
+	data, err := s.db.reader.ImagePiece(i.Generation, number)
 	if err == nil && data == nil {
-		err = fmt.Errorf("piece %d of image %d of the store in %s: there is none", number, i.Generation, s.store.dir)
+		err = fmt.Errorf("piece %d of image %d of the store in %s: there is none", number, i.Generation, s.db.files.dir)
 	}
 	return data, s.reopenAfterDamage(err)
 }
@@ -95,23 +95,19 @@ func (s *Saved) reopenAfterDamage(damage error) error {
 	if !errors.Is(damage, ErrCorrupt) {
 		return damage
 	}
-	closed := s.store.db.Close()
-	db, err := s.open(s.store.dbPath, false)
-	if err == nil {
-		s.store.db = db
-	}
-	return errors.Join(damage, closed, err)
+	closed := s.db.reader.db.Close()
+	return errors.Join(damage, closed, s.db.reader.open(s.open))
 }
 
 // Covers returns the position in the log where replay starts.
-func (s *Saved) Covers() Position { return s.store.last.Covers }
+func (s *Saved) Covers() Position { return s.db.last.Covers }
 
 // FirstNeeded returns the first segment of the log that Open needs, for wal.Options.KeepFrom.
-func (s *Saved) FirstNeeded() uint64 { return s.store.front.firstNeeded(s.Covers()) }
+func (s *Saved) FirstNeeded() uint64 { return s.db.firstNeeded() }
 
 // LastReference returns the end of the last bytes in the log that the database refers to, for
 // wal.Options.Durable.
-func (s *Saved) LastReference() (Position, error) { return s.store.lastReference() }
+func (s *Saved) LastReference() (Position, error) { return s.db.reader.lastReference() }
 
 // Votes returns the votes in the checkpoint above Applied, in ascending order.
 // Only a store of format 1 has any: later formats keep all votes in the log.
@@ -123,15 +119,15 @@ func (s *Saved) Pins() []protocol.StoreBinding { return s.restored.Pins }
 // Chunk returns a chunk that the head needs. The error is ErrImages if the chunk was
 // dropped because an image covers it.
 func (s *Saved) Chunk(n uint64) ([]byte, error) {
-	data, err := s.store.Chunk(n)
+	data, err := s.db.reader.ChunkInto(nil, n)
 	if err == nil && data == nil && n < s.Images().Kept && s.Images().Newest.Index == 0 {
-		return nil, fmt.Errorf("chunk %d of the store in %s was trimmed", n, s.store.dir)
+		return nil, fmt.Errorf("chunk %d of the store in %s was trimmed", n, s.db.files.dir)
 	}
 	if err == nil && data == nil && n < s.Images().Kept {
-		return nil, fmt.Errorf("%w: chunk %d of the store in %s was dropped: an image of a program's state has replaced it", ErrImages, n, s.store.dir)
+		return nil, fmt.Errorf("%w: chunk %d of the store in %s was dropped: an image of a program's state has replaced it", ErrImages, n, s.db.files.dir)
 	}
 	if err == nil && data == nil {
-		err = fmt.Errorf("chunk %d of the store in %s: the head needs %d only", n, s.store.dir, s.ChunkCount())
+		err = fmt.Errorf("chunk %d of the store in %s: the head needs %d only", n, s.db.files.dir, s.ChunkCount())
 	}
 	return data, s.reopenAfterDamage(err)
 }
@@ -148,7 +144,7 @@ func (s *Saved) CombineChunk(n uint64, others []*Saved) []byte {
 	for _, from := range append(slices.Clip(others), s) {
 		at := 0
 		for _, r := range from.chunkInLog(n).refs {
-			if part, err := from.store.logReader().join(nil, InLog{refs: []ref{r}}); err == nil && at < size {
+			if part, err := from.db.files.logReader().join(nil, InLog{refs: []ref{r}}); err == nil && at < size {
 				copy(entries[at:], part)
 			}
 			at += r.bytes
@@ -162,7 +158,7 @@ func (s *Saved) CombineChunk(n uint64, others []*Saved) []byte {
 
 // chunkInLog returns the references of a chunk, or none if it is not in the log or they cannot be read.
 func (s *Saved) chunkInLog(n uint64) (v InLog) {
-	err := s.store.view("read the references of a chunk", func(tx kv.Tx) (err error) {
+	err := s.db.reader.view("read the references of a chunk", func(tx kv.Tx) (err error) {
 		if value, inLog, _ := unsealed(BucketChunks, NumberKey(n), tx.Get(BucketChunks, NumberKey(n))); inLog {
 			v, err = decodeInLog(slices.Clone(value))
 		}
@@ -175,4 +171,4 @@ func (s *Saved) chunkInLog(n uint64) (v InLog) {
 }
 
 // Close closes the database.
-func (s *Saved) Close() error { return s.store.db.Close() }
+func (s *Saved) Close() error { return s.db.reader.db.Close() }

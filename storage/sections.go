@@ -21,7 +21,7 @@ import (
 // A chunk that was compressed as a whole cannot get an index, and is always read whole.
 
 // SetIndexing determines whether the store makes indexes for its chunks. After Open it makes none.
-func (s *Store) SetIndexing(on bool) { s.indexing.Store(on) }
+func (d *Database) SetIndexing(on bool) { d.indexing.Store(on) }
 
 // NewChunk returns a Chunk whose data is the encoding of the block raw, which
 // it does not retain. A store can then index the chunk without decompressing it.
@@ -52,9 +52,9 @@ func (c *Chunk) index() section.Index {
 }
 
 // writeIndex replaces the index of a chunk that is being written.
-func (s *Store) writeIndex(tx kv.Tx, c Chunk) error {
+func (d *Database) writeIndex(tx kv.Tx, c Chunk) error {
 	key := NumberKey(c.Number)
-	if s.indexing.Load() {
+	if d.indexing.Load() {
 		if index := c.index(); index != nil {
 			return put(tx, BucketSections, key, index)
 		}
@@ -80,25 +80,33 @@ func deleteIndexes(tx kv.Tx, last []byte) error {
 
 var sectionBuffers scratch.Pool[section.Buffer]
 
+// The arguments of ReadSections.
+type (
+	// SectionPlace names an entry of the list by its chunk.
+	SectionPlace = section.Place
+	// Section is a run of entries in a chunk.
+	Section = section.Section
+)
+
 // ReadSections is section.Source.Sections. It reports no error, and never ends the store.
 // The disk is read before the first call of use. The caller limits how many reads run at a time.
-func (s *Store) ReadSections(at section.Place, use func(section.Section) bool) bool {
-	found := s.readSections(at, use)
+func (r *Reader) ReadSections(at SectionPlace, use func(Section) bool) bool {
+	found := r.readSections(at, use)
 	if found {
-		s.counters.sectionsRead.Add(1)
+		r.counters.sectionsRead.Add(1)
 	}
 	return found
 }
 
-func (s *Store) readSections(at section.Place, use func(section.Section) bool) bool {
-	if s.firstErr.get() != nil {
+func (r *Reader) readSections(at section.Place, use func(section.Section) bool) bool {
+	if r.firstErr.get() != nil {
 		return false
 	}
 	var place section.Location
 	buffer := sectionBuffers.Get()
 	defer sectionBuffers.Put(buffer)
-	err := s.tryView(func(tx kv.Tx) (err error) {
-		place, err = s.loadSections(tx, at, buffer)
+	err := r.tryView(func(tx kv.Tx) (err error) {
+		place, err = r.loadSections(tx, at, buffer)
 		return err
 	})
 	return err == nil && place.Open(buffer, use)
@@ -108,9 +116,9 @@ func (s *Store) readSections(at section.Place, use func(section.Section) bool) b
 var errNoSection = errors.New("no such section")
 
 // loadSections copies the stored bytes of sections to a buffer. It checks the index, but not these bytes.
-func (s *Store) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
+func (r *Reader) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
 	key := NumberKey(at.Chunk)
-	index, err := s.get(tx, BucketSections, key)
+	index, err := r.files.get(tx, BucketSections, key)
 	place, ok := section.Index(index).Find(at)
 	if err != nil || !ok {
 		return place, errNoSection
@@ -125,14 +133,14 @@ func (s *Store) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer)
 		if err != nil || !inLog {
 			return nil, errNoSection
 		}
-		return s.segments.appendPart(s.logReader(), dst, value, place.Offset, place.Bytes)
+		return r.segments.appendPart(r.files.logReader(), dst, value, place.Offset, place.Bytes)
 	})
 }
 
 // EnsureIndexes makes the indexes that some stored chunks lack, in one transaction, if the
 // store makes indexes. Errors are those of Chunk, or permanent (rule 9).
-func (s *Store) EnsureIndexes(numbers []uint64) error {
-	if !s.indexing.Load() {
+func (d *Database) EnsureIndexes(numbers []uint64) error {
+	if !d.indexing.Load() {
 		return nil
 	}
 	type madeIndex struct {
@@ -141,10 +149,10 @@ func (s *Store) EnsureIndexes(numbers []uint64) error {
 	}
 	var made []madeIndex
 	for _, number := range numbers {
-		if !s.needsIndex(number) {
+		if !d.needsIndex(number) {
 			continue
 		}
-		data, err := s.Chunk(number)
+		data, err := d.reader.ChunkInto(nil, number)
 		if err != nil {
 			return err
 		}
@@ -152,13 +160,13 @@ func (s *Store) EnsureIndexes(numbers []uint64) error {
 			made = append(made, madeIndex{number, index})
 		}
 	}
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	// A chunk may have been dropped or moved since it was read.
-	if made = slices.DeleteFunc(made, func(m madeIndex) bool { return !s.needsIndex(m.number) }); len(made) == 0 {
+	if made = slices.DeleteFunc(made, func(m madeIndex) bool { return !d.needsIndex(m.number) }); len(made) == 0 {
 		return nil
 	}
-	return s.update(fmt.Sprintf("write the indexes of %d chunks", len(made)), func(tx kv.Tx) error {
+	return d.update(fmt.Sprintf("write the indexes of %d chunks", len(made)), func(tx kv.Tx) error {
 		for _, m := range made {
 			if err := put(tx, BucketSections, NumberKey(m.number), m.index); err != nil {
 				return err
@@ -169,31 +177,31 @@ func (s *Store) EnsureIndexes(numbers []uint64) error {
 }
 
 // needsIndex reports whether a chunk has no index that fits, and one can be written.
-func (s *Store) needsIndex(number uint64) bool {
-	if number < s.Images().Kept || s.readSections(section.Place{Chunk: number}, func(section.Section) bool { return false }) {
+func (d *Database) needsIndex(number uint64) bool {
+	if number < d.Images().Kept || d.reader.readSections(section.Place{Chunk: number}, func(section.Section) bool { return false }) {
 		return false
 	}
 	// A write that meets a damaged page ends the store. This read checks the same pages.
-	err := s.tryView(func(tx kv.Tx) error {
+	err := d.reader.tryView(func(tx kv.Tx) error {
 		return tx.Keys(BucketSections, NumberKey(number), func([]byte) error { return errEnough })
 	})
 	return err == nil || errors.Is(err, errEnough)
 }
 
 // checkIndexes deletes damaged indexes, and reports that like other repairs. EnsureIndexes makes them again.
-func (s *Store) checkIndexes() error {
+func (d *Database) checkIndexes() error {
 	const doing = "check the indexes of the chunks"
 	var damaged [][]byte
 	var damage error
 	// Indexes do not refer to the log. With tryView, each drop of its front would wait for this long read.
-	err := s.viewAgain(func(tx kv.Tx) error {
+	err := d.reader.viewAgain(func(tx kv.Tx) error {
 		var previous []byte
 		return tx.Each(BucketSections, nil, func(key, sealed []byte) error {
 			if _, err := DecodeNumberKey(key); err != nil || bytes.Compare(previous, key) >= 0 {
-				return fmt.Errorf("%w: %s: bucket %s has key %x after %x", kv.ErrCorrupt, s.dbPath, BucketSections, key, previous)
+				return fmt.Errorf("%w: %s: bucket %s has key %x after %x", kv.ErrCorrupt, d.files.dbPath, BucketSections, key, previous)
 			}
 			previous = key
-			if _, err := s.unseal(BucketSections, key, sealed); err != nil {
+			if _, err := d.files.unseal(BucketSections, key, sealed); err != nil {
 				damaged = append(damaged, bytes.Clone(key))
 				damage = err
 			}
@@ -201,13 +209,11 @@ func (s *Store) checkIndexes() error {
 		})
 	})
 	if err != nil || damage == nil {
-		return s.partError(Part{Kind: PartCheckpoint}, doing, err)
+		return d.reader.partError(Part{Kind: PartCheckpoint}, doing, err)
 	}
-	s.databaseMu.Lock()
-	err = s.update("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, BucketSections, damaged) })
-	s.databaseMu.Unlock()
-	if err != nil || s.onDamage == nil {
+	err = d.write("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, BucketSections, damaged) })
+	if err != nil || d.reader.onDamage == nil {
 		return err
 	}
-	return s.partError(Part{Kind: PartCheckpoint}, doing, damage)
+	return d.reader.partError(Part{Kind: PartCheckpoint}, doing, damage)
 }

@@ -39,17 +39,17 @@ func withSections(t *testing.T, w *world) {
 		must(t, w.commit(v))
 		closed.Entries = append(closed.Entries, protocol.Extract{Instance: i, Count: len(some), Block: v.Vote.Value})
 	}
-	inLog := w.store.Find(closed.Entries)
+	inLog := w.store.DB.Find(closed.Entries)
 	inLog.Before, inLog.After = closed.Frame()
 	raw := list.Closed{Entries: []protocol.Extract{{Block: slices.Concat(textEntries(2)...)}}}
 	before, after := raw.Frame()
 	c := w.freeze(i)
 	c.Chunks = []Chunk{{InLog: inLog}, textChunk(1, list.Encoding{}), {Number: 2, Data: append(raw.Raw(before), after...)}, textChunk(3, list.Encoding{Whole: true})}
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 }
 
 func indexing(w *world) *world {
-	w.store.SetIndexing(true)
+	w.store.DB.SetIndexing(true)
 	return w
 }
 
@@ -65,7 +65,7 @@ func (w *world) readable(t *testing.T) (chunks []uint64) {
 			next += s.Entries
 			return true
 		}
-		for w.store.ReadSections(section.Place{Chunk: n, Skip: next, Ahead: 300}, check) {
+		for w.store.Reader.ReadSections(section.Place{Chunk: n, Skip: next, Ahead: 300}, check) {
 		}
 		if next == len(entries) {
 			chunks = append(chunks, n)
@@ -82,24 +82,24 @@ func (w *world) wantReadable(t *testing.T, when string, want ...uint64) {
 }
 
 func (w *world) indexes(t *testing.T) (n int) {
-	must(t, w.store.db.View(func(tx kv.Tx) error {
+	must(t, w.store.Reader.db.View(func(tx kv.Tx) error {
 		return tx.Keys(BucketSections, nil, func([]byte) error { n++; return nil })
 	}))
 	return n
 }
 
 func (w *world) ensureIndexes(t *testing.T) {
-	must(t, w.store.EnsureIndexes([]uint64{0, 1, 2, 3}))
+	must(t, w.store.DB.EnsureIndexes([]uint64{0, 1, 2, 3}))
 }
 
 func TestSectionsAreReadFromTheLogAndTheDatabase(t *testing.T) {
 	for _, w := range []*world{opened1(t), onDisk(t, filepath.Join(t.TempDir(), "store"))} {
 		withSections(t, indexing(w))
 		w.wantReadable(t, "after the checkpoint", 0, 1, 2)
-		must(t, w.store.MoveChunks([]Chunk{textChunk(0, list.Encoding{})}))
+		must(t, w.store.DB.MoveChunks([]Chunk{textChunk(0, list.Encoding{})}))
 		w.wantReadable(t, "after the move", 0, 1, 2)
-		must(t, w.store.ReplaceChunk(textChunk(1, list.Encoding{Whole: true})))
-		must(t, w.store.ReplaceChunk(textChunk(3, list.Encoding{})))
+		must(t, w.store.DB.ReplaceChunk(textChunk(1, list.Encoding{Whole: true})))
+		must(t, w.store.DB.ReplaceChunk(textChunk(3, list.Encoding{})))
 		if w.wantReadable(t, "after the repairs", 0, 2, 3); w.indexes(t) != 3 {
 			t.Errorf("%d indexes for 3 chunks", w.indexes(t))
 		}
@@ -158,34 +158,34 @@ func TestADamagedIndexIsReportedAndMadeAgain(t *testing.T) {
 	must(t, err)
 	damageValue(BucketSections, NumberKey(1), func(b []byte) []byte { b[4] ^= 1; return b })(t, w) // a count, which no section checks
 	w.wantReadable(t, "after the damage", 0, 2)
-	if err := w.store.CheckCheckpoint(); !IsDamage(err) || len(*found) != 1 || (*found)[0].Structure {
+	if err := w.store.DB.CheckCheckpoint(); !IsDamage(err) || len(*found) != 1 || (*found)[0].Structure {
 		t.Fatalf("%v, reported: %+v", err, *found)
 	}
-	must(t, w.store.CheckCheckpoint())
+	must(t, w.store.DB.CheckCheckpoint())
 	indexing(w).ensureIndexes(t)
 	w.wantReadable(t, "after the repair", 0, 1, 2)
 }
 
 func TestNeitherReadersNorTheScrubberEndAStoreAtADamagedPageOfIndexes(t *testing.T) {
 	w := indexing(onDisk(t, filepath.Join(t.TempDir(), "store")))
-	w.store.onDamage = func(*Damage) {}
+	w.store.Reader.onDamage = func(*Damage) {}
 	var chunks []Chunk
 	for n := range uint64(20) { // enough for a page of their own
 		chunks = append(chunks, textChunk(n, list.Encoding{}))
 	}
-	must(t, w.store.PutChunks(chunks))
-	data, err := os.ReadFile(w.store.dbPath)
+	must(t, w.store.DB.PutChunks(chunks))
+	data, err := os.ReadFile(w.store.files.dbPath)
 	must(t, err)
-	file, err := os.OpenFile(w.store.dbPath, os.O_WRONLY, 0)
+	file, err := os.OpenFile(w.store.files.dbPath, os.O_WRONLY, 0)
 	must(t, err)
 	defer file.Close()
 	_, err = file.WriteAt(make([]byte, 4096), int64(bytes.Index(data, chunks[1].index())&^4095))
 	must(t, err)
 
-	if damage, ok := errors.AsType[*Damage](w.store.CheckCheckpoint()); !ok || !damage.Structure {
+	if damage, ok := errors.AsType[*Damage](w.store.DB.CheckCheckpoint()); !ok || !damage.Structure {
 		t.Errorf("the check reports %v", damage)
 	}
-	must(t, w.store.EnsureIndexes([]uint64{1}))
+	must(t, w.store.DB.EnsureIndexes([]uint64{1}))
 	w.wantReadable(t, "after the damage")
 	if data, err := w.store.Chunk(1); err != nil || !bytes.Equal(data, chunks[1].Data) {
 		t.Errorf("a chunk of %d bytes, %v", len(data), err)
@@ -197,7 +197,7 @@ func TestNeitherReadersNorTheScrubberEndAStoreAtADamagedPageOfIndexes(t *testing
 func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	w := indexing(opened1(t))
 	withSections(t, w)
-	must(t, w.store.db.Update(func(tx kv.Tx) error {
+	must(t, w.store.Reader.db.Update(func(tx kv.Tx) error {
 		must(t, tx.Delete(BucketChunks, NumberKey(1)))
 		return put(tx, BucketChunks, NumberKey(2), textChunk(2, list.Encoding{Whole: true}).Data)
 	}))
@@ -205,11 +205,11 @@ func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	c := w.freeze(32)
 	c.ChunkCount = 3
 	c.Floor = 3
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	if n := w.indexes(t); n != 0 {
 		t.Errorf("%d indexes are left after a trim", n)
 	}
-	must(t, w.store.EnsureIndexes([]uint64{1, 2}))
+	must(t, w.store.DB.EnsureIndexes([]uint64{1, 2}))
 	if n := w.indexes(t); n != 0 {
 		t.Errorf("%d indexes were made for trimmed chunks", n)
 	}

@@ -65,8 +65,8 @@ func TestACheckpointKeepsWhatItsCallerLeavesOut(t *testing.T) {
 // A checkpoint does not wait for the records in flight, so its promise and round may never reach the log.
 func TestACheckpointKeepsThePromiseAndRoundOfTheOneBefore(t *testing.T) {
 	w := opened1(t)
-	must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(7), Round: 9}))
-	must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(6), Round: 8}))
+	must(t, w.store.DB.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(7), Round: 9}))
+	must(t, w.store.DB.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: ballot(6), Round: 8}))
 	if r := reopened(t, w); r.Promised != ballot(7) || r.Round != 9 {
 		t.Errorf("promised %s, round %d", r.Promised, r.Round)
 	}
@@ -92,13 +92,13 @@ func TestACheckpointMayOnlyGoForward(t *testing.T) {
 		"rule 10": func(c *Checkpoint) {
 			c.Pins = []protocol.StoreBinding{{Acceptor: c.Pins[0].Acceptor, Store: c.Pins[0].Store + 1}}
 		},
-		"back":    func(c *Checkpoint) { c.Covers = w.store.last.Covers; c.Covers.Offset-- },
+		"back":    func(c *Checkpoint) { c.Covers = w.store.DB.last.Covers; c.Covers.Offset-- },
 		"durable": func(c *Checkpoint) { c.Covers.Offset++ },
 	}
 	for rule, change := range back {
 		c := counted()
 		change(&c)
-		if got := panicOf(func() { _ = w.store.Checkpoint(c) }); !strings.Contains(got, rule) {
+		if got := panicOf(func() { _ = w.store.DB.Checkpoint(c) }); !strings.Contains(got, rule) {
 			t.Errorf("%s: %q", rule, got)
 		}
 	}
@@ -165,7 +165,7 @@ func TestTwoBindingsOfOneAcceptorAreDamage(t *testing.T) {
 func TestChunksAreImmutable(t *testing.T) {
 	w := opened1(t)
 	must(t, w.putChunks(3))
-	must(t, w.store.PutChunks([]Chunk{{Number: 3, Data: []byte("other")}, {Number: 4, Data: []byte("new")}}))
+	must(t, w.store.DB.PutChunks([]Chunk{{Number: 3, Data: []byte("other")}, {Number: 4, Data: []byte("new")}}))
 	if got, err := w.store.Chunk(3); err != nil || !bytes.Equal(got, chunksOf([]uint64{3})[0].Data) {
 		t.Errorf("chunk 3: %q, %v", got, err)
 	}
@@ -178,7 +178,7 @@ func TestChunksAreImmutable(t *testing.T) {
 func TestOnlyBehindAChunkWithRoomAnythingIsWritten(t *testing.T) {
 	w := opened1(t)
 	arrived := []byte("one chunk, and another one")
-	must(t, w.store.PutChunks([]Chunk{{Number: 0, Data: arrived[:9]}, {Number: 1, Data: slices.Grow([]byte("mine"), ChunkRoom), Room: true}}))
+	must(t, w.store.DB.PutChunks([]Chunk{{Number: 0, Data: arrived[:9]}, {Number: 1, Data: slices.Grow([]byte("mine"), ChunkRoom), Room: true}}))
 	if string(arrived) != "one chunk, and another one" {
 		t.Errorf("the received bytes were changed to %q", arrived)
 	}
@@ -210,7 +210,7 @@ func TestChunksThatJustReachATransactionTakeOne(t *testing.T) {
 	for n := range uint64(4) {
 		chunks = append(chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, 300<<10)})
 	}
-	must(t, w.store.PutChunks(chunks))
+	must(t, w.store.DB.PutChunks(chunks))
 	if st := w.store.Stats(); st.Transactions != 1 {
 		t.Errorf("%d transactions for %d bytes", st.Transactions, st.SavedBytes)
 	}
@@ -228,7 +228,7 @@ func TestManyChunksTakeSeveralTransactions(t *testing.T) {
 		c.Chunks = append(c.Chunks, Chunk{Number: n, Data: bytes.Repeat([]byte{byte(n)}, checkpointFactor*300<<10)})
 	}
 	w.reference.may(c)
-	must(t, w.store.Checkpoint(c))
+	must(t, w.store.DB.Checkpoint(c))
 	w.saved(c)
 	if st := w.store.Stats(); st.Transactions != 3 || st.Checkpoints != 1 {
 		t.Errorf("%+v", st)
@@ -242,7 +242,7 @@ func TestACheckpointWithoutAHeadLeavesNone(t *testing.T) {
 	c := w.freeze(8)
 	c.Head = nil
 	must(t, w.save(c))
-	if applied, head, err := w.store.Head(); applied != 8 || head != nil || err != nil {
+	if applied, head, err := w.store.Reader.Head(); applied != 8 || head != nil || err != nil {
 		t.Errorf("head %q at %s, %v", head, applied, err)
 	}
 	must(t, w.matchReference(reopened(t, w)))
@@ -282,8 +282,8 @@ func TestAfterCloseEverythingReportsIt(t *testing.T) {
 	final := w.freeze(3)
 	must(t, w.close(&final))
 	var b Batch
-	_, _, errHead := w.store.Head()
-	for i, err := range []error{w.store.Commit(&b), w.store.Checkpoint(final), w.store.PutChunks(nil), errHead, w.store.Close(nil)} {
+	_, _, errHead := w.store.Reader.Head()
+	for i, err := range []error{w.store.Commit(&b), w.store.DB.Checkpoint(final), w.store.DB.PutChunks(nil), errHead, w.store.Close(nil)} {
 		if !errors.Is(err, ErrClosed) {
 			t.Errorf("call %d: %v", i, err)
 		}
@@ -333,8 +333,8 @@ func TestCommitCheckpointAndReadersRunBesideEachOther(t *testing.T) {
 	covers := make(chan Checkpoint, 1)
 	wg.Go(func() { // the background writer
 		for c := range covers {
-			must(t, w.store.Checkpoint(c))
-			must(t, w.store.PutChunks(chunksOf([]uint64{500 + uint64(c.Applied)})))
+			must(t, w.store.DB.Checkpoint(c))
+			must(t, w.store.DB.PutChunks(chunksOf([]uint64{500 + uint64(c.Applied)})))
 		}
 	})
 	done := make(chan struct{})
@@ -346,7 +346,7 @@ func TestCommitCheckpointAndReadersRunBesideEachOther(t *testing.T) {
 					return
 				default:
 				}
-				applied, head, err := w.store.Head()
+				applied, head, err := w.store.Reader.Head()
 				must(t, err)
 				if head != nil && string(head) != fmt.Sprintf("head at %s", applied) {
 					t.Errorf("head %q at %s", head, applied)

@@ -17,33 +17,31 @@ import (
 
 // keepUnread makes the next state keep that invariant. New bindings stay
 // in the log alone, because earlier ones in the unread blocks take precedence.
-func (s *Store) keepUnread(next *state) {
-	next.Covers = s.last.Covers
-	next.bindings = s.last.bindings
+func (d *Database) keepUnread(next *state) {
+	next.Covers = d.last.Covers
+	next.bindings = d.last.bindings
 }
 
 // Unread reports whether the store is recovering only because of blocks that Open could not read.
-func (s *Store) Unread() bool {
-	s.databaseMu.Lock()
-	defer s.databaseMu.Unlock()
-	return s.unread && !s.last.recovering
+func (d *Database) Unread() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.unread && !d.last.recovering
 }
 
 // ReadAgain reads the log of a store that is Unread. If it is whole, the result has all votes and bindings that
 // the store had. They may not be durable, so the caller records those that it lacks. The result is nil otherwise.
 // ReadAgain belongs to the goroutine that calls Checkpoint. An error is permanent (rule 9).
-func (s *Store) ReadAgain() (*Restored, error) {
-	if err := s.firstErr.get(); err != nil || !s.Unread() {
+func (d *Database) ReadAgain() (*Restored, error) {
+	if err := d.firstErr.get(); err != nil || !d.Unread() {
 		return nil, err
 	}
-	s.databaseMu.Lock()
-	last := s.last
-	s.databaseMu.Unlock()
+	last := d.lastState()
 	r := newReplayedState()
 	r.checkpoint(last, nil)
-	err := s.journal.Replay(s.logDir())
+	err := d.log.journal.Replay(d.files.logDir())
 	if err == nil {
-		err = s.checkLog(last.Covers, r.record, r.gap)
+		err = d.reader.checkLog(last.Covers, r.record, r.gap)
 	}
 	switch err = classify(err); {
 	case err == nil:
@@ -51,22 +49,22 @@ func (s *Store) ReadAgain() (*Restored, error) {
 	case errors.Is(err, ErrCorrupt), errors.Is(err, fs.ErrNotExist), vfs.TooManyFiles(err):
 		return nil, nil
 	}
-	return nil, s.firstErr.fail("read the log again", err)
+	return nil, d.firstErr.fail("read the log again", err)
 }
 
 // releaseJournal gives up the copies that the journal could not read, when
-// the last transaction has moved the replay past them. The caller holds databaseMu.
-func (s *Store) releaseJournal() error {
+// the last transaction has moved the replay past them. The caller holds mu.
+func (d *Database) releaseJournal() error {
 	const doing = "give up the unreadable copies in the journal"
-	if s.journal == nil || !s.log.Unread() {
+	if d.log.journal == nil || !d.log.Unread() {
 		return nil
 	}
-	// Damage can undo the last transaction (see readDatabase), and only the link shows that the older log is incomplete.
-	if err := s.writeState(doing, s.last); err != nil {
+	// Damage can undo the last transaction (see Database.open), and only the link shows that the older log is incomplete.
+	if err := d.writeState(doing, d.last); err != nil {
 		return err
 	}
-	if err := s.journal.Release(s.logDir()); err != nil {
-		return s.firstErr.fail(doing, err)
+	if err := d.log.journal.Release(d.files.logDir()); err != nil {
+		return d.firstErr.fail(doing, err)
 	}
 	return nil
 }

@@ -36,7 +36,7 @@ func eachUnreadWorld(t *testing.T, test func(*testing.T, *unreadWorld, Restored)
 			w.fs.FailWriteback()
 			w.disk.Fails = baddisk.Files(file)
 			r := w.mustRestart()
-			if !r.Recovering || len(r.Votes) > 0 || !w.store.Unread() {
+			if !r.Recovering || len(r.Votes) > 0 || !w.store.DB.Unread() {
 				t.Fatalf("recovering: %t, %s", r.Recovering, show(r))
 			}
 			test(t, w, r)
@@ -69,7 +69,7 @@ func (w *unreadWorld) mustRestart() Restored {
 }
 
 func (w *unreadWorld) checkpoint(r Restored, recovered bool) {
-	must(w.t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Recovered: recovered}))
+	must(w.t, w.store.DB.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Recovered: recovered}))
 }
 
 func wantWhole(t *testing.T, r *Restored) {
@@ -83,7 +83,7 @@ func TestUnreadVotesOutlastCheckpointsAndRestarts(t *testing.T) {
 	eachUnreadWorld(t, func(t *testing.T, w *unreadWorld, r Restored) {
 		for range 3 {
 			w.checkpoint(r, false)
-			must(t, w.store.CheckCheckpoint())
+			must(t, w.store.DB.CheckCheckpoint())
 			if r = w.mustRestart(); !r.Recovering {
 				t.Fatal("the store is not recovering")
 			}
@@ -102,7 +102,7 @@ func TestABindingThatReturnsTakesPrecedence(t *testing.T) {
 		wiped := binding(2)
 		wiped.Pin.Store++
 		must(t, w.commit(wiped))
-		must(t, w.store.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Pins: []protocol.StoreBinding{wiped.Pin}}))
+		must(t, w.store.DB.Checkpoint(Checkpoint{Covers: w.store.Covered(), Promised: r.Promised, Pins: []protocol.StoreBinding{wiped.Pin}}))
 		w.mustRestart()
 		w.disk.Fails = nil
 		if r = w.mustRestart(); len(r.Pins) != 1 || r.Pins[0] != binding(2).Pin {
@@ -113,11 +113,11 @@ func TestABindingThatReturnsTakesPrecedence(t *testing.T) {
 
 func TestAnOpenStoreReadsItsVotesAgain(t *testing.T) {
 	eachUnreadWorld(t, func(t *testing.T, w *unreadWorld, _ Restored) {
-		if r, err := w.store.ReadAgain(); r != nil || err != nil {
+		if r, err := w.store.DB.ReadAgain(); r != nil || err != nil {
 			t.Fatalf("while the reads fail: %+v, %v", r, err)
 		}
 		w.disk.Fails = nil
-		r, err := w.store.ReadAgain()
+		r, err := w.store.DB.ReadAgain()
 		must(t, err)
 		wantWhole(t, r)
 	})
@@ -132,7 +132,7 @@ func TestTheEndOfARecoveryGivesUpTheBadBlocks(t *testing.T) {
 		if r = w.mustRestart(); r.Recovering || r.Salvaged != nil {
 			t.Errorf("recovering: %t, %v", r.Recovering, r.Salvaged)
 		}
-		if linked := wal.CheckUnlinked(w.fs, w.store.logDir()) != nil; linked != w.journaled {
+		if linked := wal.CheckUnlinked(w.fs, w.store.files.logDir()) != nil; linked != w.journaled {
 			t.Errorf("the log uses a journal: %t", linked)
 		}
 	})
@@ -149,7 +149,7 @@ func TestUnreadBlocksThatReturnDamagedEndNoRecovery(t *testing.T) {
 		_, err = file.WriteAt(make([]byte, 4000), 96)
 		must(t, errors.Join(err, file.Sync()))
 		w.disk.Fails = nil
-		if r, err := w.store.ReadAgain(); r != nil || err != nil {
+		if r, err := w.store.DB.ReadAgain(); r != nil || err != nil {
 			t.Errorf("%+v, %v", r, err)
 		}
 		for range 2 {
@@ -167,7 +167,7 @@ func TestALogThatReturnsDoesNotMakeUpForEarlierDamage(t *testing.T) {
 	w.disk.Fails = baddisk.Files(".wal")
 	w.mustRestart()
 	w.disk.Fails = nil
-	if r, err := w.store.ReadAgain(); r != nil || err != nil {
+	if r, err := w.store.DB.ReadAgain(); r != nil || err != nil {
 		t.Errorf("%+v, %v", r, err)
 	}
 	wantRecovering(t, w.mustRestart(), ballot(2))
@@ -264,7 +264,7 @@ func TestAnUnreadableImageIsShedOnlyForAnIntactReplacement(t *testing.T) {
 		for _, intact := range []bool{false, true} {
 			damageValue(bucket, key, flipLast)(t, w)
 			w.dbFaults.Arm(kv.Fault{Kinds: kv.OpView, N: 1, Err: diskread.ErrBadBlock})
-			if shed, err := w.store.Shed(newest); shed != intact || err != nil {
+			if shed, err := w.store.DB.Shed(newest); shed != intact || err != nil {
 				t.Errorf("%s intact: %t; shed: %t, %v", bucket, intact, shed, err)
 			}
 		}
@@ -293,7 +293,7 @@ func TestTheCheckOfAnImageCoversItsPiecesAndDigests(t *testing.T) {
 		image := w.finishImage(t, 3*protocol.ChunkEntries+1) // of several pieces
 		for _, intact := range []bool{false, true} {
 			damageValue(BucketImages, PieceKey(image.Generation, number), flipLast)(t, w)
-			if err := w.store.Check(Part{PartImage, uint64(image.Generation)}); (err == nil) != intact {
+			if err := w.store.DB.Check(Part{PartImage, uint64(image.Generation)}); (err == nil) != intact {
 				t.Errorf("piece %d intact: %t; %v", number, intact, err)
 			}
 		}

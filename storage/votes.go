@@ -43,6 +43,36 @@ func highestBallot(ballots ...protocol.Ballot) (top protocol.Ballot) {
 	return top
 }
 
+// open records the restored votes of a log that ends at end, and returns the records of those that are not in it.
+func (v *votePositions) open(r *replayedState, restored []protocol.Vote, end Position) (missing []protocol.Record) {
+	v.at = make(map[protocol.Instance]votePosition)
+	v.checked = make(map[protocol.Instance]protocol.Vote)
+	v.end = end
+	v.highest = highest{promise: r.Promised, round: r.Round}
+	for _, vote := range restored {
+		if at, found := r.valuePositions[vote.Instance]; found {
+			v.at[vote.Instance] = votePosition{ballot: vote.Ballot, value: vote.Value, sum: crc.Of(vote.Value), at: at, from: r.covers}
+			continue
+		}
+		missing = append(missing, &protocol.Voted{Vote: vote})
+	}
+	return missing
+}
+
+// covered returns the end of the log, as far as its votes are recorded.
+func (v *votePositions) covered() Position {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.end
+}
+
+// get returns the vote for an instance, or zero.
+func (v *votePositions) get(i protocol.Instance) votePosition {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.at[i]
+}
+
 // highestCommitted returns the highest promise and round that were restored or committed.
 func (v *votePositions) highestCommitted() highest {
 	v.mu.Lock()
@@ -178,13 +208,11 @@ const longBlock = 8 << 10
 // Extend extends a CRC-32C by a block of an instance's value. If the block is long and is the end of this
 // process's durable vote, Extend uses the checksum that was computed for the log, and need not read it.
 // The result then describes the bytes on disk, even if their copy in memory was damaged after the vote.
-func (s *Store) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
+func (d *Database) Extend(sum uint32, i protocol.Instance, block []byte) uint32 {
 	if len(block) < longBlock {
 		return crc.Extend(sum, block)
 	}
-	s.votes.mu.Lock()
-	p := s.votes.at[i]
-	s.votes.mu.Unlock()
+	p := d.log.votes.get(i)
 	if !bytes.HasSuffix(p.value, block) { // takes no time if both are the same memory
 		return crc.Extend(sum, block)
 	}
@@ -199,11 +227,11 @@ const minMeanRef = 64
 // returns nil if the pieces are too small or too many, or if an entry is in no vote with a known,
 // trusted position. Of the votes before the last start, only those above the restored checkpoint
 // have one. A learner has no votes, so its checkpoints copy all values.
-func (s *Store) Find(entries []protocol.Extract) *InLog {
+func (d *Database) Find(entries []protocol.Extract) *InLog {
 	if len(entries) == 0 || len(entries) > maxRefs || protocol.ExtractBytes(entries) < minMeanRef*len(entries) {
 		return nil
 	}
-	places := s.votes.find(entries)
+	places := d.log.votes.find(entries)
 	if places == nil {
 		return nil
 	}

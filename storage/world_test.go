@@ -79,7 +79,7 @@ func (w *world) options(init bool) Options {
 func (w *world) open(init bool) (Restored, error) {
 	s, r, err := Open(w.options(init))
 	if err == nil {
-		s.shortHead = 0
+		s.DB.shortHead = 0
 	}
 	w.store = s
 	return r, err
@@ -172,7 +172,7 @@ func (w *world) checkChunks() error {
 			return fmt.Errorf("chunk %d: %d bytes instead of %d, %w", n, len(data), len(w.reference.chunks[n]), err)
 		}
 	}
-	applied, head, err := w.store.Head()
+	applied, head, err := w.store.Reader.Head()
 	if c := w.reference.checkpoint; err != nil || applied != c.Applied || !bytes.Equal(head, c.Head) {
 		return fmt.Errorf("head %x at %s, want %x at %s, %w", head, applied, c.Head, c.Applied, err)
 	}
@@ -227,13 +227,13 @@ func (w *world) leave(number uint64, instances ...protocol.Instance) error {
 	for _, i := range instances {
 		entries = append(entries, protocol.Extract{Instance: i, Offset: 1, Block: vote(5, i).Vote.Value[1:]})
 	}
-	in := w.store.Find(entries)
+	in := w.store.DB.Find(entries)
 	if in == nil {
 		return fmt.Errorf("the log does not have the votes for instances %v", instances)
 	}
 	in.Before, in.After = before, []byte("its end")
 	data := append(protocol.JoinExtracts(before, entries), in.After...)
-	if err := w.store.PutChunks([]Chunk{{Number: number, InLog: in}}); err != nil {
+	if err := w.store.DB.PutChunks([]Chunk{{Number: number, InLog: in}}); err != nil {
 		return err
 	}
 	w.stored([]Chunk{{Number: number, Data: data}})
@@ -243,19 +243,19 @@ func (w *world) leave(number uint64, instances ...protocol.Instance) error {
 // shorten moves chunks out of the log if it is too long.
 func (w *world) shorten() error {
 	var chunks []Chunk
-	for _, n := range w.store.FirstExcess(2) {
+	for _, n := range w.store.DB.FirstExcess(2) {
 		chunks = append(chunks, Chunk{Number: n, Data: w.reference.chunks[n]})
 	}
 	if len(chunks) == 0 {
 		return nil
 	}
-	return w.store.MoveChunks(chunks)
+	return w.store.DB.MoveChunks(chunks)
 }
 
 func (w *world) save(c Checkpoint, chunks ...uint64) error {
 	c.Chunks = chunksOf(chunks)
 	w.reference.may(c)
-	if err := w.store.Checkpoint(c); err != nil {
+	if err := w.store.DB.Checkpoint(c); err != nil {
 		return err
 	}
 	w.saved(c)
@@ -269,7 +269,7 @@ func (w *world) saved(c Checkpoint) {
 
 func (w *world) putChunks(numbers ...uint64) error {
 	chunks := chunksOf(numbers)
-	if err := w.store.PutChunks(chunks); err != nil {
+	if err := w.store.DB.PutChunks(chunks); err != nil {
 		return err
 	}
 	w.stored(chunks)
@@ -349,7 +349,7 @@ func (w *world) script() error {
 	if err := w.busy(1); err != nil {
 		return err
 	}
-	w.store.transactionBytes = defaultTransactionBytes / 2 / checkpointFactor // less than a big chunk
+	w.store.DB.transactionBytes = defaultTransactionBytes / 2 / checkpointFactor // less than a big chunk
 	if err := w.save(w.freeze(38), bigChunk, bigChunk+1); err != nil {
 		return err
 	}

@@ -119,7 +119,7 @@ func addDamagedImages(t *testing.T, dir string, of ...uint64) {
 	s, _, err := storage.Open(storage.Options{Dir: dir, Want: id})
 	ok(t, err)
 	for _, index := range of {
-		w, err := s.BeginImage()
+		w, err := s.DB.BeginImage()
 		ok(t, err)
 		ok(t, w.Put(storage.Piece{Data: []byte("no piece"), Bytes: 10}))
 		ok(t, w.Finish(index))

@@ -23,7 +23,7 @@ func roleStore(t *testing.T, dir string, role protocol.Role, id protocol.NodeID)
 	state.Apply(1, protocol.Value(nil).AppendOpen(protocol.Nonce{1}), &protocol.Effects{})
 	run := protocol.Run{Session: 1, First: 1, Count: 2, Block: protocol.AppendPayload(protocol.AppendPayload(nil, []byte("any text")), []byte(`"`))}
 	state.Apply(2, protocol.Value(nil).AppendRun(run), &protocol.Effects{})
-	ok(t, s.Checkpoint(storage.Checkpoint{Covers: s.Covered(), Applied: 2, Head: state.AppendHead(nil)}))
+	ok(t, s.DB.Checkpoint(storage.Checkpoint{Covers: s.Covered(), Applied: 2, Head: state.AppendHead(nil)}))
 	for i := range 20 {
 		var b storage.Batch
 		if role == protocol.RoleAcceptor {

@@ -36,7 +36,7 @@ func newBackground(c *core, w *worker, peers *catchup.Server) *background {
 		worker: w,
 		peers:  peers,
 		limits: machine.Limits{Threshold: c.o.checkpointThreshold(), VoteBytes: c.o.Budgets.Votes, Open: c.o.Budgets.Open},
-		pace:   pace{backlog: c.store.Backlog()},
+		pace:   pace{backlog: c.store.DB.Backlog()},
 	}
 }
 

@@ -59,7 +59,7 @@ func (c *core) diskWork(uptime time.Duration) health.Disk {
 	d := health.Disk{Database: c.background.worker.steps.work(), Flush: c.integrity.upkeep.steps.work(), Uptime: uptime}
 	d.Log.Done, d.Log.Pending = c.disk.Progress()
 	// A long job moves with each transaction. Images and the scrubber write without the worker.
-	transactions, writing := c.store.DatabaseProgress()
+	transactions, writing := c.store.DB.DatabaseProgress()
 	d.Database.Done += transactions
 	d.Database.Pending = d.Database.Pending || writing
 	return d

@@ -40,29 +40,29 @@ func (e engine) beginRead() (end func()) {
 func (e engine) Sections(at section.Place, use func(section.Section) bool) bool {
 	end := e.beginRead()
 	defer end()
-	return e.loop.store.ReadSections(at, func(s section.Section) bool {
+	return e.loop.store.Reader.ReadSections(at, func(s section.Section) bool {
 		end() // use may read another section
 		return use(s)
 	})
 }
 
 // Images returns the images of the node's store.
-func (e engine) Images() storage.Images { return e.loop.store.Images() }
+func (e engine) Images() storage.Images { return e.loop.store.DB.Images() }
 
 // ImagePiece returns a piece of an image as encoded
 // by list.EncodePiece, or nil if it no longer exists. Damage is handled as in Chunk.
 func (e engine) ImagePiece(generation, number uint32) ([]byte, error) {
-	return e.read(func() ([]byte, error) { return e.loop.store.ImagePiece(generation, number) })
+	return e.read(func() ([]byte, error) { return e.loop.store.Reader.ImagePiece(generation, number) })
 }
 
 // HoldImage keeps the newest image, and the chunks behind it, from
 // being deleted while they are read. The caller must release it.
-func (e engine) HoldImage() *storage.Hold { return e.loop.store.Hold() }
+func (e engine) HoldImage() *storage.Hold { return e.loop.store.DB.Hold() }
 
 // BeginImage starts writing an image of the caller's state machine. The
 // machine must have applied the list's entries below the index that is given
 // at the end. These entries need not be durable yet, because they are decided.
-func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.loop.store.BeginImage() }
+func (e engine) BeginImage() (*storage.ImageWriter, error) { return e.loop.store.DB.BeginImage() }
 
 // ReportChecksum reports a checksum of the caller's state machine after the list's first index entries: at each
 // multiple of protocol.ChunkEntries, and wherever the machine comes to rest.

@@ -103,7 +103,7 @@ func (f feeding) stop() { f.feed.addSavePoint(f.machine.List.Length()) }
 // restored adds the entries of a list that was restored from a head. The store has them from index first on.
 func (f *feed) restored(l *list.State, first uint64) {
 	view := l.View()
-	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.Hold(), first: first})
+	f.turn = append(f.turn, entryRange{view: &view, hold: f.store.DB.Hold(), first: first})
 	f.addSavePoint(l.Length()) // a gap that the user accepts is accepted for good
 }
 

@@ -74,7 +74,7 @@ func TestTheHeadOfAnotherCheckpointIsDamage(t *testing.T) {
 	store := h.process.loop.store
 	c := h.process.loop.machine.Freeze(store.Covered()).Checkpoint
 	c.Applied++
-	must(t, store.Checkpoint(c))
+	must(t, store.DB.Checkpoint(c))
 	h.crash()
 	if err := h.open(); !errors.Is(err, storage.ErrCorrupt) {
 		t.Errorf("the start returned %v, want %v", err, storage.ErrCorrupt)

@@ -45,12 +45,12 @@ type integrity struct {
 	upkeep   *upkeep
 	checkAt  protocol.Time // when to check the folder again, even without a commit
 	rebuilds []time.Time
-	unread   bool // the store was storage.Store.Unread at the start
+	unread   bool // the store was storage.Database.Unread at the start
 }
 
 // newIntegrity returns the component for a core that has its machine. encode compresses a chunk, in the worker.
 func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw []byte) []byte) *integrity {
-	c.store.SetIndexing(c.o.servesReaders())
+	c.store.DB.SetIndexing(c.o.servesReaders())
 	m := c.machine
 	config := repair.Config{
 		Store: c.store, Queue: damage, Log: c.o.Log, Encode: encode,
@@ -60,13 +60,13 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 	if c.o.Images {
 		config.Decided = m.MayBeDecided
 	}
-	if c.store.Unread() {
+	if c.store.DB.Unread() {
 		config.Rereads = append(config.Rereads, c.rereadLog)
 	}
 	if m.Founding.Stored().Lost {
 		config.Rereads = append(config.Rereads, c.rereadFounding)
 	}
-	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u, unread: c.store.Unread()}
+	g := &integrity{core: c, damage: damage, repairer: repair.New(config), upkeep: u, unread: c.store.DB.Unread()}
 	if c.o.FS == nil {
 		g.rebuilds = rebuilds.Times(c.o.DataDir)
 	}
@@ -75,10 +75,10 @@ func newIntegrity(c *core, damage *repair.Queue, u *upkeep, encode func(dst, raw
 
 // rereadLog is the repair.Reread for the votes.
 func (c *core) rereadLog() (finish func(), err error) {
-	if !c.store.Unread() { // the recovery has ended without them
+	if !c.store.DB.Unread() { // the recovery has ended without them
 		return func() {}, nil
 	}
-	whole, err := c.store.ReadAgain()
+	whole, err := c.store.DB.ReadAgain()
 	if whole == nil {
 		return nil, err
 	}

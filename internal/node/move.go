@@ -143,9 +143,9 @@ func (b *background) nextMove() protocol.Time {
 // limitBacklog shortens a backlog that exceeds the spare space on the disk. Moving a long
 // one at once would block the event loop, so it gains only one step on the last checkpoint.
 func (w *worker) limitBacklog() error {
-	backlog := w.store.Backlog()
+	backlog := w.store.DB.Backlog()
 	if backlog > 0 {
-		for most := max(w.backlog-stepBytes, w.spare()); backlog > most; backlog = w.store.Backlog() {
+		for most := max(w.backlog-stepBytes, w.spare()); backlog > most; backlog = w.store.DB.Backlog() {
 			if bytes, err := w.moveOldest(fullStep); bytes == 0 || err != nil {
 				return err
 			}
@@ -161,14 +161,14 @@ const longBacklog = 64 << 20
 // moveStep is a step of the move. It does nothing while another process reads the
 // store: the segments could only be dropped by ending that process's view.
 func (w *worker) moveStep(limit stepLimit) (bytes uint64, err error) {
-	if w.store.Pinned() {
+	if w.store.DB.Pinned() {
 		return 0, nil
 	}
-	if w.hurried = w.store.Backlog() > longBacklog; w.hurried {
-		w.store.EvictDatabase()
+	if w.hurried = w.store.DB.Backlog() > longBacklog; w.hurried {
+		w.store.Reader.EvictDatabase()
 	}
 	bytes, err = w.moveOldest(limit)
-	w.backlog = min(w.backlog, w.store.Backlog())
+	w.backlog = min(w.backlog, w.store.DB.Backlog())
 	return bytes, err
 }
 
@@ -205,8 +205,8 @@ func (w *worker) moveOldest(limit stepLimit) (bytes uint64, err error) {
 	defer decoded.Return()
 	var chunks []storage.Chunk
 	w.resetBuffer()
-	for _, number := range w.store.FirstExcess(stepChunks) {
-		data, err := w.store.ChunkInto(read.Bytes, number)
+	for _, number := range w.store.DB.FirstExcess(stepChunks) {
+		data, err := w.store.Reader.ChunkInto(read.Bytes, number)
 		if storage.IsDamage(err) { // its segment stays until the repair writes the chunk to the database
 			continue
 		}
@@ -235,5 +235,5 @@ func (w *worker) moveOldest(limit stepLimit) (bytes uint64, err error) {
 		return 0, nil
 	}
 	w.unmoved = 0
-	return bytes, w.store.MoveChunks(chunks)
+	return bytes, w.store.DB.MoveChunks(chunks)
 }

@@ -63,7 +63,7 @@ func (l *shortLog) burst(mib int) {
 	}
 }
 
-func (l *shortLog) backlog() int64 { return l.process.loop.store.Backlog() }
+func (l *shortLog) backlog() int64 { return l.process.loop.store.DB.Backlog() }
 
 // catchUp waits until the log is short again, and checks the list.
 func (l *shortLog) catchUp() {
@@ -225,7 +225,7 @@ func TestTheBacklogMovesAfterARestartWithoutNewValues(t *testing.T) {
 func TestTheMoveWaitsForAProcessThatReadsTheStore(t *testing.T) {
 	l := newShortLog(t, 1<<30, true)
 	l.burst(3)
-	pin, err := l.process.loop.store.Pin()
+	pin, err := l.process.loop.store.DB.Pin()
 	must(t, err)
 	l.w.pass(2 * time.Second)
 	select {

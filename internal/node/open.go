@@ -77,7 +77,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	if o.Witness {
 		p.WitnessHead = restored.Head
 	} else if o.Compare {
-		extend := func(sum uint32, entries []byte) uint32 { return c.store.Extend(sum, p.List.Applied(), entries) }
+		extend := func(sum uint32, entries []byte) uint32 { return c.store.DB.Extend(sum, p.List.Applied(), entries) }
 		p.Chunks = &compare.Chunks{Extend: extend}
 	}
 	var err error
@@ -116,24 +116,24 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	}
 	m := machine.New(p)
 	m.NoteGaps(restored.Gaps)
-	m.NoteDropped(c.store.Images(), o.Images)
+	m.NoteDropped(c.store.DB.Images(), o.Images)
 	return m, m.Replay(restored.Learned)
 }
 
 // intactImage returns the newest image of a store, or none if it is damaged.
 func intactImage(store *storage.Store, damage *repair.Queue) machine.Image {
-	generation := store.Images().Newest.Generation
+	generation := store.DB.Images().Newest.Generation
 	if damage.Has(storage.Part{Kind: storage.PartImage, Number: uint64(generation)}) {
 		return machine.Image{}
 	}
-	digests, _ := store.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
+	digests, _ := store.Reader.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
 	return machine.Image{Generation: generation, Digests: digests}
 }
 
 // restoreList returns the list as of the checkpoint. Machine.Replay adds the decisions after it.
 func (c *core) restoreList(restored storage.Restored, chunks *compare.Chunks) (*list.State, error) {
 	o := listOptions(*c.o)
-	o.Extend = c.store.Extend
+	o.Extend = c.store.DB.Extend
 	switch { // a list server has no feed
 	case c.feed != nil:
 		o.OnAppend = c.feed.appended

@@ -15,4 +15,4 @@ func (s *Server) RenewMember(ctx context.Context, id protocol.NodeID) error {
 }
 
 // Evict drops the store's files from the kernel's cache, so that the next reads show what the disk has.
-func (s *Server) Evict() { s.loop.store.Evict() }
+func (s *Server) Evict() { s.loop.store.Reader.Evict() }

@@ -35,7 +35,7 @@ func (w *spaceWatch) receive(now protocol.Time) {
 		w.check(now)
 	}
 	if w.low { // only commands would use the spare files up, and this process stores none
-		if err := w.store.FreeSpares(); err != nil {
+		if err := w.store.DB.FreeSpares(); err != nil {
 			w.failure.fail(err)
 		}
 	}

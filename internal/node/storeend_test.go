@@ -58,7 +58,7 @@ func TestAReaderWhoMeetsAFailureEndsTheRole(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- r.stop(r.run(context.Background())) }()
 	fail()
-	_, _, _ = r.store.Head()
+	_, _, _ = r.store.Reader.Head()
 	select {
 	case err := <-done:
 		if !errors.Is(err, errRead) {

@@ -29,7 +29,7 @@ type tidyInput struct {
 }
 
 func (b *background) tidyInput() tidyInput {
-	return tidyInput{applied: b.machine.List.Applied(), kept: b.store.Images().Kept, sweeps: b.machine.Sweeps()}
+	return tidyInput{applied: b.machine.List.Applied(), kept: b.store.DB.Images().Kept, sweeps: b.machine.Sweeps()}
 }
 
 // untidy reports whether a bounded list has work left even if nothing is appended. That needs a clock that runs.
@@ -61,10 +61,10 @@ func (b *background) offerTidy() bool {
 	if at := b.nextTidy(); at == 0 || at > now {
 		return false
 	}
-	if m.List.Front().Floor > b.store.Images().Kept { // only a checkpoint lets the chunks go
+	if m.List.Front().Floor > b.store.DB.Images().Kept { // only a checkpoint lets the chunks go
 		m.RequestCheckpoint()
 	}
-	b.store.LimitLog(logLimit(m.List.Front().Policy))
+	b.store.DB.LimitLog(logLimit(m.List.Front().Policy))
 	b.tidying.running, b.tidying.last = true, true
 	if input := b.tidyInput(); input != b.tidying.seen {
 		b.tidying.seen = input
@@ -119,8 +119,8 @@ func (w *worker) tidy(res *result) (err error) {
 		return nil
 	}
 	w.releaseIdle()
-	res.tidyHeld = w.store.HoldsDropped() // before the step, because a hold may end at any time
-	more, err := w.store.ReleaseSpace()
+	res.tidyHeld = w.store.DB.HoldsDropped() // before the step, because a hold may end at any time
+	more, err := w.store.DB.ReleaseSpace()
 	res.tidyMore = res.tidyMore || more
 	return err
 }
@@ -130,8 +130,8 @@ func (w *worker) tidy(res *result) (err error) {
 // As below the reserve, a slow reader then loses its hold on trimmed chunks.
 func (w *worker) makeRoom() (err error) {
 	for more := true; more && err == nil && w.optional() < 0; {
-		if err = w.store.FreeSpares(); err == nil {
-			more, err = w.store.ReleaseSpace()
+		if err = w.store.DB.FreeSpares(); err == nil {
+			more, err = w.store.DB.ReleaseSpace()
 		}
 	}
 	return err

@@ -93,7 +93,7 @@ func newWorker(c workerConfig) *worker {
 		workerConfig: c,
 		jobs:         make(chan job, workerDepth),
 		results:      make(chan result, workerDepth+2),
-		backlog:      c.store.Backlog(),
+		backlog:      c.store.DB.Backlog(),
 	}
 	w.receiver = catchup.Receiver{Store: c.store, Pool: c.pool}
 	return w
@@ -158,7 +158,7 @@ func (w *worker) work(j job) bool {
 		w.failure.fail(err)
 		return false
 	}
-	res.backlog = w.store.Backlog()
+	res.backlog = w.store.DB.Backlog()
 	if j.transfer != 0 {
 		res.spare = w.spare()
 	}
@@ -177,7 +177,7 @@ const lateVotes = time.Second
 func (w *worker) do(j job) (rejected, err error) {
 	w.hurried = j.hurried
 	if j.hurried {
-		w.store.EvictDatabase()
+		w.store.Reader.EvictDatabase()
 	}
 	switch {
 	case len(j.copies) > 0:
@@ -206,7 +206,7 @@ func (w *worker) do(j job) (rejected, err error) {
 		c.Image = w.receiver.TakeImage()
 		c.ImageIndex = j.frozen.Image.Index
 	}
-	return nil, w.store.Checkpoint(c)
+	return nil, w.store.DB.Checkpoint(c)
 }
 
 // checkHead verifies a fetched head before it replaces the current one.
@@ -243,7 +243,7 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 			continue
 		}
 		// The own votes usually have the entries. The database then refers to them instead of holding a copy.
-		if in := w.store.Find(closed.Entries); in != nil {
+		if in := w.store.DB.Find(closed.Entries); in != nil {
 			in.Before, in.After = closed.FrameOf(in.Extend)
 			c.Chunks = append(c.Chunks, storage.Chunk{Number: closed.Number, InLog: in})
 			continue
@@ -253,7 +253,7 @@ func (w *worker) finish(f *machine.Frozen) (storage.Checkpoint, error) {
 		if len(w.buffer) < aheadBytes {
 			continue
 		}
-		if err := w.store.PutChunks(c.Chunks); err != nil {
+		if err := w.store.DB.PutChunks(c.Chunks); err != nil {
 			return c, err
 		}
 		c.Chunks = c.Chunks[:0]

@@ -61,7 +61,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 			Want: storage.Identity{Cluster: 1, Role: protocol.RoleLearner, ID: 1},
 		})
 		must(t, err)
-		must(t, store.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
+		must(t, store.DB.PutChunks([]storage.Chunk{{Number: 9, Data: make([]byte, 32<<20)}}))
 		w := newWorker(workerConfig{store: store, optional: plenty, encoding: list.Encoding{Whole: true}, disk: groupcommit.New(groupcommit.Config{Store: store})})
 		for range 2 { // the database does not grow in between
 			_, err = w.do(job{frozen: &machine.Frozen{Checkpoint: storage.Checkpoint{Covers: store.Covered()}}, hurried: hurried})

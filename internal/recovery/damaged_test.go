@@ -21,7 +21,7 @@ func addDamaged(t testing.TB, dir string, id protocol.NodeID, index uint64) {
 	t.Helper()
 	s, _, err := open(dir, identity(id), false)
 	must(t, err)
-	w, err := s.BeginImage()
+	w, err := s.DB.BeginImage()
 	must(t, err)
 	must(t, w.Put(storage.Piece{Data: []byte("no piece"), Bytes: 10}))
 	must(t, w.Finish(index))
@@ -78,7 +78,7 @@ func addRotten(t testing.TB, dir string, id protocol.NodeID, index uint64, piece
 	piece := list.EncodePiece(nil, raw)
 	s, _, err := open(dir, identity(id), false)
 	must(t, err)
-	w, err := s.BeginImage()
+	w, err := s.DB.BeginImage()
 	must(t, err)
 	must(t, w.Put(storage.Piece{Data: piece, Bytes: len(raw)}))
 	must(t, w.Finish(index))
@@ -203,10 +203,10 @@ func TestAnImageBeforeAGapIsNotUsed(t *testing.T) {
 	addImages(t, dir, 2, 1500)
 	s, r, err := open(dir, identity(2), false)
 	must(t, err)
-	w, err := s.BeginImage()
+	w, err := s.DB.BeginImage()
 	must(t, err)
 	must(t, w.Put(storage.Piece{Data: []byte("no piece"), Bytes: 10}))
-	must(t, s.Checkpoint(storage.Checkpoint{Covers: s.Covered(), Promised: r.Promised, Round: r.Round, Pins: r.Pins,
+	must(t, s.DB.Checkpoint(storage.Checkpoint{Covers: s.Covered(), Promised: r.Promised, Round: r.Round, Pins: r.Pins,
 		Applied: r.Applied, Head: r.Head, ChunkCount: 3, Image: w, ImageIndex: 2500}))
 	must(t, s.Close(nil))
 	if _, err := lookAt(t, dir); !errors.Is(err, storage.ErrCorrupt) {

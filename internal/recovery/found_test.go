@@ -316,7 +316,7 @@ func TestTheListOfANewClusterNeverComesFromAWitness(t *testing.T) {
 		}
 		store, _, err := open(witness, identity(2), true)
 		must(t, err)
-		must(t, store.Checkpoint(storage.Checkpoint{Covers: store.Covered(), Promised: ballot(1), Applied: c.applied, Head: state.AppendHead(nil)}))
+		must(t, store.DB.Checkpoint(storage.Checkpoint{Covers: store.Covered(), Promised: ballot(1), Applied: c.applied, Head: state.AppendHead(nil)}))
 		var b storage.Batch
 		b.Add(&protocol.Voted{Vote: vote(1, c.applied+1)})
 		must(t, store.Commit(&b))

@@ -143,9 +143,9 @@ func TestDamageOfAChunkThatTheLogHasIsNotPassed(t *testing.T) {
 	}
 	must(t, s.Commit(&b))
 	closed := state.TakeEntries()[0]
-	in := s.Find(closed.Entries)
+	in := s.DB.Find(closed.Entries)
 	in.Before, in.After = closed.Frame()
-	must(t, s.Checkpoint(storage.Checkpoint{
+	must(t, s.DB.Checkpoint(storage.Checkpoint{
 		Covers: s.Covered(), Promised: ballot(1), Applied: 12, Head: state.AppendHead(nil), ChunkCount: 1,
 		Chunks: []storage.Chunk{{Number: closed.Number, InLog: in}},
 	}))

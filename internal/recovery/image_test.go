@@ -22,7 +22,7 @@ func addImages(t testing.TB, dir string, id protocol.NodeID, of ...uint64) {
 	s, _, err := open(dir, identity(id), false)
 	must(t, err)
 	for _, index := range of {
-		w, err := s.BeginImage()
+		w, err := s.DB.BeginImage()
 		must(t, err)
 		for n, text := range []string{fmt.Sprint(index), fmt.Sprintf(" by server %d", id)} {
 			must(t, w.Put(storage.Piece{Number: uint32(n), Data: list.EncodePiece(nil, []byte(text)), Bytes: len(text)}))
@@ -172,7 +172,7 @@ func mustBeFounded(t testing.TB, dir string, image uint64, applied protocol.Inst
 	}
 	state, err := list.RestoreState(r.Head, list.Options{})
 	must(t, err)
-	named, chunks := s.Images(), state.Length()/protocol.ChunkEntries
+	named, chunks := s.DB.Images(), state.Length()/protocol.ChunkEntries
 	if named.Newest.Index != image || named.Kept != image/protocol.ChunkEntries || named.Before != (storage.Image{}) {
 		t.Errorf("images %+v, want one of index %d", named, image)
 	}
@@ -351,7 +351,7 @@ func TestAnEmptyImageIsBackedUpAndRestored(t *testing.T) {
 	makeStore(t, dir, 1, 3)
 	store, _, err := open(dir, identity(1), false)
 	must(t, err)
-	image, err := store.BeginImage()
+	image, err := store.DB.BeginImage()
 	must(t, err)
 	must(t, image.Finish(150))
 	must(t, store.Close(nil))

@@ -81,7 +81,7 @@ func makeStoreOf(t testing.TB, dir string, id protocol.NodeID, applied protocol.
 	for _, closed := range state.TakeClosed()[c.Floor:] {
 		c.Chunks = append(c.Chunks, storage.Chunk{Number: closed.Number, Data: list.EncodeChunk(nil, closed.Raw)})
 	}
-	must(t, s.Checkpoint(c))
+	must(t, s.DB.Checkpoint(c))
 	for _, v := range votes {
 		var b storage.Batch
 		b.Add(&protocol.Voted{Vote: v})

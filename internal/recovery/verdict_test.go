@@ -138,7 +138,7 @@ func withUnusedSegment(t *testing.T) (dir string, id storage.Identity) {
 		commit(&protocol.Voted{Vote: vote(1, 12)})
 	}
 	closed := state.TakeEntries()[0]
-	in := s.Find(closed.Entries)
+	in := s.DB.Find(closed.Entries)
 	in.Before, in.After = closed.FrameOf(in.Extend)
 	id = s.Identity()
 	must(t, s.Close(&storage.Checkpoint{Covers: s.Covered(), Applied: 12, Head: state.AppendHead(nil), ChunkCount: 1, Chunks: []storage.Chunk{{InLog: in}}}))

@@ -121,15 +121,15 @@ func (h *host) isWhole() bool {
 		return false
 	}
 	// The first error ends the store, and Close returns it.
-	images := s.Images()
-	for n := images.Kept; n < s.ChunkCount(); n++ {
+	images := s.DB.Images()
+	for n := images.Kept; n < s.DB.ChunkCount(); n++ {
 		_, _ = s.Chunk(n)
 	}
 	for _, image := range []storage.Image{images.Newest, images.Before} {
 		for n := range image.Pieces {
-			_, _ = s.ImagePiece(image.Generation, n)
+			_, _ = s.Reader.ImagePiece(image.Generation, n)
 		}
-		_, _ = s.ImagePiece(image.Generation, storage.DigestsPiece)
+		_, _ = s.Reader.ImagePiece(image.Generation, storage.DigestsPiece)
 	}
 	return s.Close(nil) == nil && !restored.Recovering
 }

@@ -29,7 +29,7 @@ func (s *Server) hold(r Request) {
 	h := &s.holds
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	old, images := h.byPeer[r.From.Peer], s.cfg.Store.Images()
+	old, images := h.byPeer[r.From.Peer], s.cfg.Store.DB.Images()
 	begins := r.Fetch.Kind == protocol.BlobHead && r.Fetch.Number == 0 && images.Kept > 0 && images.Newest.Index == 0
 	switch {
 	case begins && (old != nil || len(h.byPeer) < maxHolds):
@@ -39,7 +39,7 @@ func (s *Server) hold(r Request) {
 		if h.byPeer == nil {
 			h.byPeer = map[protocol.Peer]*hold{}
 		}
-		h.byPeer[r.From.Peer] = &hold{s.cfg.Store.Hold(), s.cfg.Now()}
+		h.byPeer[r.From.Peer] = &hold{s.cfg.Store.DB.Hold(), s.cfg.Now()}
 	case old != nil:
 		old.usedAt = s.cfg.Now()
 	}

@@ -69,7 +69,7 @@ func (r *Receiver) Put(transfer uint64, b Batch) (rejected, err error) {
 			return nil, err
 		}
 	}
-	return nil, r.Store.PutChunks(chunks)
+	return nil, r.Store.DB.PutChunks(chunks)
 }
 
 // PutPieces checks and writes pieces of an image.
@@ -82,7 +82,7 @@ func (r *Receiver) Replace(c storage.Chunk, encode Encoder) (rejected, err error
 	if c, rejected = checkChunk(c, encode); rejected != nil {
 		return rejected, nil
 	}
-	return nil, r.Store.ReplaceChunk(c)
+	return nil, r.Store.DB.ReplaceChunk(c)
 }
 
 // checkChunk verifies a fetched chunk, and compresses it if the peer has not.
@@ -127,7 +127,7 @@ func Parts(blobs []fetch.Blob) (chunks []storage.Chunk, pieces []storage.Piece) 
 func (r *Receiver) Copy(transfer uint64, copies []Copy) (rejected, err error) {
 	var pieces []storage.Piece
 	for _, c := range copies {
-		data, err := r.Store.ImagePiece(c.Generation, c.From)
+		data, err := r.Store.Reader.ImagePiece(c.Generation, c.From)
 		if err != nil && !storage.IsDamage(err) {
 			return nil, err
 		}
@@ -183,7 +183,7 @@ func (r *Receiver) beginImage(transfer uint64) (err error) {
 	if err := r.DropImage(); err != nil {
 		return err
 	}
-	r.image, err = r.Store.BeginImage()
+	r.image, err = r.Store.DB.BeginImage()
 	r.imageOf = transfer
 	return err
 }

@@ -36,7 +36,7 @@ func TestABatchIsCompressedBeforePutAndWrittenOnlyIfItIsIntact(t *testing.T) {
 			compressed.Add(1)
 			return list.EncodeChunk(dst, raw)
 		}
-		r.Store.SetIndexing(true)
+		r.Store.DB.SetIndexing(true)
 		raw := bytes.Repeat(protocol.AppendPayload(nil, make([]byte, 100)), protocol.ChunkEntries)
 		closed := list.Closed{Entries: []protocol.Extract{{Count: protocol.ChunkEntries, Block: raw}}}
 		before, after := closed.Frame()
@@ -62,7 +62,7 @@ func TestABatchIsCompressedBeforePutAndWrittenOnlyIfItIsIntact(t *testing.T) {
 		}
 		for n := range uint64(2) {
 			data, err := r.Store.Chunk(n)
-			indexed := r.Store.ReadSections(section.Place{Chunk: n, Skip: 1000}, func(section.Section) bool { return false })
+			indexed := r.Store.Reader.ReadSections(section.Place{Chunk: n, Skip: 1000}, func(section.Section) bool { return false })
 			if !bytes.Equal(data, list.EncodeChunk(nil, raw)) || !indexed {
 				t.Errorf("chunk %d: %d bytes, indexed %v, %v", n, len(data), indexed, err)
 			}

@@ -165,7 +165,7 @@ func (s *Server) blob(f *protocol.Fetch) (fetch.Offer, error) {
 	case protocol.BlobChunk:
 		return s.parts.Get(f, func() ([]byte, error) { return s.cfg.Store.Chunk(f.Number) })
 	case protocol.BlobImagePiece:
-		return s.parts.Get(f, func() ([]byte, error) { return s.cfg.Store.ImagePiece(pieceOf(f.Number)) })
+		return s.parts.Get(f, func() ([]byte, error) { return s.cfg.Store.Reader.ImagePiece(pieceOf(f.Number)) })
 	}
 	number, data, err := s.heads.Get(s.newestHead, f.Number, s.cfg.Now())
 	return fetch.NewOffer(f.Kind, number, data), err
@@ -173,13 +173,13 @@ func (s *Server) blob(f *protocol.Fetch) (fetch.Offer, error) {
 
 // newestHead returns the newest head in the form that peers receive, with the trailer.
 func (s *Server) newestHead() (protocol.Instance, []byte, error) {
-	applied, head, named, err := s.cfg.Store.HeadAndImages()
+	applied, head, named, err := s.cfg.Store.Reader.HeadAndImages()
 	return applied, AppendTrailer(head, named), err
 }
 
 // decisions sends decided values from the log, or Trimmed if a checkpoint is needed.
 func (s *Server) decisions(out *protocol.Output, r Request) (bytes int, err error) {
-	decisions, err := s.cfg.Store.Decisions(r.Span, s.cfg.WindowBytes)
+	decisions, err := s.cfg.Store.Reader.Decisions(r.Span, s.cfg.WindowBytes)
 	if err != nil {
 		return 0, err
 	}

@@ -113,7 +113,7 @@ func (s *Server) answer(conn net.Conn) {
 	defer s.disconnect(conn)
 	answer := storage.PinAnswer{Version: storage.PinVersion, Process: os.Getpid(), Store: s.store.Identity().Store.String()}
 	answer.Applied = s.awaitApplied()
-	pin, err := s.store.Pin()
+	pin, err := s.store.DB.Pin()
 	if err != nil {
 		answer.Error = err.Error()
 	} else {

@@ -145,7 +145,7 @@ func (r *Repairer) begin(now protocol.Time, e *entry) {
 	}
 	intact := false
 	r.do(func() error {
-		err := r.Store.Check(e.Part)
+		err := r.Store.DB.Check(e.Part)
 		intact = err == nil
 		if storage.IsDamage(err) || vfs.TooManyFiles(err) {
 			return nil
@@ -183,7 +183,7 @@ func (r *Repairer) shed(otherwise func(now protocol.Time)) {
 	part, shed := r.entry.Part, false
 	r.do(func() (err error) {
 		if err = r.receiver.DropImage(); err == nil { // of a transfer that has failed
-			shed, err = r.Store.Shed(part)
+			shed, err = r.Store.DB.Shed(part)
 		}
 		return err
 	}, func(now protocol.Time) {
@@ -245,7 +245,7 @@ func (r *Repairer) usefulImage(data []byte) *storage.Image {
 		return nil
 	}
 	covered := peer.Image.Index / protocol.ChunkEntries
-	if r.entry.Kind == storage.PartChunk && r.entry.Number >= min(covered, peer.Kept) || covered < r.Store.Images().Kept {
+	if r.entry.Kind == storage.PartChunk && r.entry.Number >= min(covered, peer.Kept) || covered < r.Store.DB.Images().Kept {
 		return nil // the peer still has the chunk, or its image would leave a gap here
 	}
 	return &peer.Image

@@ -140,7 +140,7 @@ func (s *Scrubber) Step() (rest time.Duration, err error) {
 		bytes += max(n, partBytes)
 	}
 	if err == nil && len(s.intact) > 0 && s.cfg.HasSpace() {
-		err = ignoreDamage(s.cfg.Store.EnsureIndexes(s.intact))
+		err = ignoreDamage(s.cfg.Store.DB.EnsureIndexes(s.intact))
 	}
 	s.intact = s.intact[:0]
 	if s.cached += bytes; s.cached >= evictBytes || !s.progress.Running {
@@ -163,29 +163,29 @@ func (s *Scrubber) evictUnlessRead() {
 		s.keepUntil = now.Add(readersGoneAfter)
 	}
 	if now.Before(s.keepUntil) {
-		s.cfg.Store.Unmap()
+		s.cfg.Store.Reader.Unmap()
 	} else {
-		s.cfg.Store.Evict()
+		s.cfg.Store.Reader.Evict()
 	}
 }
 
 // begin begins a pass. What is written after this is left to the next one, so that the pass ends under any load.
 func (s *Scrubber) begin() error {
 	store := s.cfg.Store
-	store.Evict() // so that the pass reads the disk
-	images := store.Images()
+	store.Reader.Evict() // so that the pass reads the disk
+	images := store.DB.Images()
 	s.progress = storage.Scrub{
 		Running:        true,
 		LastGeneration: max(images.Newest.Generation, images.Before.Generation),
-		Chunks:         store.ChunkCount(),
+		Chunks:         store.DB.ChunkCount(),
 		Ended:          s.progress.Ended,
 	}
-	return ignoreDamage(store.CheckCheckpoint())
+	return ignoreDamage(store.DB.CheckCheckpoint())
 }
 
 // readNext reads the next piece of an image or chunk, and returns its size. If there is none, the pass ends.
 func (s *Scrubber) readNext() (bytes int, err error) {
-	p, images := &s.progress, s.cfg.Store.Images()
+	p, images := &s.progress, s.cfg.Store.DB.Images()
 	var data []byte
 	if image, ok := s.nextImage(images); ok {
 		if image.Generation != p.Generation {
@@ -195,9 +195,9 @@ func (s *Scrubber) readNext() (bytes int, err error) {
 		if p.Piece++; number >= image.Pieces {
 			number, p.Generation, p.Piece = storage.DigestsPiece, p.Generation+1, 0
 		}
-		data, err = s.cfg.Store.ImagePiece(image.Generation, number)
+		data, err = s.cfg.Store.Reader.ImagePiece(image.Generation, number)
 	} else if p.Chunk = max(p.Chunk, images.Kept); p.Chunk < p.Chunks {
-		if data, err = s.cfg.Store.ChunkInto(s.buffer, p.Chunk); data != nil {
+		if data, err = s.cfg.Store.Reader.ChunkInto(s.buffer, p.Chunk); data != nil {
 			s.buffer = data
 			s.intact = append(s.intact, p.Chunk)
 		}

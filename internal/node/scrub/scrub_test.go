@@ -39,8 +39,8 @@ func newStore(t *testing.T) *testStore {
 	for n := range uint64(chunks) {
 		c.Chunks = append(c.Chunks, storage.Chunk{Number: n, Data: make([]byte, stepBytes)})
 	}
-	ensure.NoError(t, s.Checkpoint(c))
-	image, err := s.BeginImage()
+	ensure.NoError(t, s.DB.Checkpoint(c))
+	image, err := s.DB.BeginImage()
 	ensure.NoError(t, err)
 	ensure.NoError(t, image.Put(storage.Piece{Data: []byte("piece"), Bytes: 5}))
 	ensure.NoError(t, image.Finish(1))
@@ -124,15 +124,15 @@ func newReadStore(t *testing.T, chunks uint64) (s *testStore, files *evictions, 
 		Dir: "/s", Init: true, FS: files, OpenDB: kv.NewMemory().Open, Want: storage.Identity{Cluster: 1, Role: protocol.RoleServer, ID: 1},
 	})
 	ensure.NoError(t, err)
-	store.SetIndexing(true)
+	store.DB.SetIndexing(true)
 	c := storage.Checkpoint{Covers: store.Covered(), Applied: 1, Head: []byte("head"), ChunkCount: 1 + chunks}
 	c.Chunks = []storage.Chunk{{Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}}
 	for n := range chunks {
 		c.Chunks = append(c.Chunks, storage.Chunk{Number: 1 + n, Data: make([]byte, evictBytes)})
 	}
-	ensure.NoError(t, store.Checkpoint(c))
+	ensure.NoError(t, store.DB.Checkpoint(c))
 	return &testStore{Store: store, now: time.Unix(1000, 0)}, files, func() {
-		if !store.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
+		if !store.Reader.ReadSections(section.Place{}, func(section.Section) bool { return false }) {
 			t.Fatal("the chunk has no sections")
 		}
 	}
@@ -146,9 +146,9 @@ func TestReadersKeepTheKernelsCache(t *testing.T) {
 				read()
 			}
 		}
-		ensure.NoError(t, s.PutChunks([]storage.Chunk{{Number: 1, Data: make([]byte, 32<<20)}}))
+		ensure.NoError(t, s.DB.PutChunks([]storage.Chunk{{Number: 1, Data: make([]byte, 32<<20)}}))
 		maybeRead()
-		s.EvictDatabase()
+		s.Reader.EvictDatabase()
 		maybeRead()
 		finish(t, s.scrubber(0))
 		if files.count != want {
@@ -175,11 +175,11 @@ func TestReadersThatPauseKeepTheKernelsCacheForAWhile(t *testing.T) {
 
 func TestAPassMakesMissingIndexesUnlessTheDiskIsFull(t *testing.T) {
 	s := newStore(t)
-	ensure.NoError(t, s.ReplaceChunk(storage.Chunk{Number: 1, Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}))
-	s.SetIndexing(true)
+	ensure.NoError(t, s.DB.ReplaceChunk(storage.Chunk{Number: 1, Data: list.EncodeChunk(nil, make([]byte, protocol.ChunkEntries))}))
+	s.DB.SetIndexing(true)
 	for _, s.full = range []bool{true, false} {
 		finish(t, s.scrubber(0))
-		if indexed := s.ReadSections(section.Place{Chunk: 1}, func(section.Section) bool { return false }); indexed == s.full {
+		if indexed := s.Reader.ReadSections(section.Place{Chunk: 1}, func(section.Section) bool { return false }); indexed == s.full {
 			t.Errorf("full %v: indexed %v", s.full, indexed)
 		}
 	}
