@@ -48,7 +48,6 @@ type Member = node.Member
 //	Versions        each member's version, and whether it is too old to catch up
 //
 //	Condition   ConditionOK, or why this node cannot do its part
-//	Conditions  nil; only node.Survey sets it
 //
 //	FreeBytes  free space on the disk; -1: unknown
 //	Low        whether this node's disk is nearly full

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/node"
+	"paxos/internal/base/stats"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -138,7 +138,7 @@ func TestARebuiltNodeReportsItsProgressAndDoesNotDialItself(t *testing.T) {
 		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: &log})
 		n.start()
 
-		reach := func(percent int) (c *node.CatchUp) {
+		reach := func(percent int) (c *stats.Progress) {
 			eventually(t, "it gets on", func() bool {
 				c = n.Status().CatchUp
 				return c != nil && c.Percent >= percent

@@ -5,7 +5,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/discovery"
-	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
 )
 
@@ -30,7 +30,7 @@ func NewCollector(e *engine.Engine, version string) prometheus.Collector {
 }
 
 // peerLinks combines the measured links with the state of the connections.
-func peerLinks(measured []node.Link, peers []engine.PeerStatus) (all []node.Link) {
+func peerLinks(measured []meter.Link, peers []engine.PeerStatus) (all []meter.Link) {
 	for _, p := range peers {
 		all = append(all, discovery.Link(measured, p.ID, p.Connected, int64(p.QueuedBytes)))
 	}

@@ -1,22 +1,22 @@
 package discovery
 
 import (
-	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
 // MeasuredLink returns the link to a peer. Only its ID is set while a group sleeps.
-func MeasuredLink(links []node.Link, id protocol.NodeID) node.Link {
+func MeasuredLink(links []meter.Link, id protocol.NodeID) meter.Link {
 	for _, link := range links {
 		if link.ID == id {
 			return link
 		}
 	}
-	return node.Link{ID: id}
+	return meter.Link{ID: id}
 }
 
 // Link is MeasuredLink, corrected by the state of the connection.
-func Link(links []node.Link, id protocol.NodeID, connected bool, queuedBytes int64) node.Link {
+func Link(links []meter.Link, id protocol.NodeID, connected bool, queuedBytes int64) meter.Link {
 	link := MeasuredLink(links, id)
 	link.Backlog = max(link.Backlog, uint64(queuedBytes)) // the measured backlog does not grow while the peer is silent
 	link.Bad = link.Bad || !connected

@@ -15,6 +15,7 @@ import (
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/transport/shared"
 	"paxos/internal/transport/stream"
 	"paxos/storage"
@@ -164,7 +165,7 @@ func (t *Tracker) greetAtStart(ctx context.Context, address string) {
 // greetUnwilling meets the members that run, but refuse this node, and may not dial it.
 // The connection to a Host is for all groups, so there such a member is only silent.
 func (t *Tracker) greetUnwilling(ctx context.Context) {
-	var links []node.Link
+	var links []meter.Link
 	if _, hosted := t.transport.(*shared.Transport); hosted {
 		st, _ := t.node.StatusContext(ctx) // without it, the node is ending
 		links = st.Links

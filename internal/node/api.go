@@ -1,19 +1,14 @@
 package node
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
-	"time"
 
 	"paxos/internal/node/compare"
 	"paxos/internal/node/features"
 	"paxos/internal/node/frontend"
 	"paxos/internal/node/membership"
-	"paxos/internal/transport"
-	"paxos/list"
-	"paxos/proposer"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -81,93 +76,12 @@ type Leader struct {
 	Leads bool            // this server leads and may propose
 }
 
-// Member is a server of the cluster.
-type Member struct {
-	ID      protocol.NodeID
-	Address string // host:port
-	Voter   bool   // false: a learner, which is catching up unless that is its kind
-	Kind    protocol.MemberKind
-}
-
-// mayLead reports whether the leadership can be transferred to m.
-func (m Member) mayLead() bool { return m.Voter && m.Kind != protocol.KindWitness }
-
-// Status is the state of a server at one moment.
-type Status struct {
-	Cluster protocol.ClusterID
-	Self    Member
-	Leads   bool
-	Leader  protocol.NodeID // 0: unknown
-	Ballot  protocol.Ballot // the highest promised
-	Decided protocol.Instance
-	Applied protocol.Instance
-	Trim    protocol.Instance // votes up to here are deleted; the checkpoint covers them
-
-	Length   uint64     // of the list, in entries, without the fragments of large values
-	Front    list.Front // what was trimmed, and the policy
-	Sessions int
-	Waiting  int // calls at this server that wait for their answers
-
-	FreeBytes int64 // free space on the disk; -1: unknown
-	Full      bool  // commands are refused because no majority has room on its disks
-	Low       bool  // this server's own disk is nearly full
-	// OnlyCopy is set at a leader if the cluster has a witness, and no other
-	// voter has been up to date for 10 s. Losing this server's disk may lose data.
-	OnlyCopy bool
-
-	// Stale bounds the age of this server's list: it has everything
-	// that was decided longer ago. Negative: no bound is known yet. In the multicast
-	// roles, it lacks the time for which the last heartbeat was on its way.
-	Stale  time.Duration
-	Uptime time.Duration
-
-	CatchUp *CatchUp // nil unless this member is far behind, and fetches what it lacks
-
-	Members  []Member // voters, including those that a change in progress removes, and learners
-	First    []Member // the initial members of the cluster
-	Epoch    uint64   // number of membership changes so far
-	Changing bool     // a change of the voters is in progress
-	Removed  bool     // this server is no longer a member
-
-	ClusterVersion int             // the lowest version that a member can run
-	Versions       []MemberVersion // of the members that have reported one
-
-	Followers []proposer.Follower // only at the leader: the voters, as they last reported
-
-	Links []Link // only at a list server: to its peers, without those that are too old to measure them
-	// QuorumRoundTrip is the leader's round trip to a majority, as last reported. 0: unknown.
-	QuorumRoundTrip time.Duration
-
-	// Condition states whether this member can do its part. If it is "stuck" or "busy",
-	// the other fields are from up to 5 s before the event loop stopped answering.
-	Condition  Condition
-	Conditions map[protocol.NodeID]Condition // only from Survey
-
-	Integrity Integrity
-
-	Store   storage.Stats
-	Network transport.Stats
-	Drops   map[string]uint64 // received messages that were dropped, by reason
-}
-
-// Link describes the way from a list server to a peer and back.
-type Link struct {
-	ID protocol.NodeID
-	// RoundTrip includes all queues and the peer's event loop. It grows while no answer arrives.
-	RoundTrip time.Duration
-	Backlog   uint64 // bytes on their way to the peer when it last answered
-	Bad       bool   // RoundTrip is a second or more
-}
-
-// toMembers converts members for Status and Options.OnMembers.
-func toMembers(members *list.Members) (all []Member) {
-	for _, x := range members.All() {
-		learns := protocol.HasMember(members.Learners, x.ID)
-		all = append(all, Member{ID: x.ID, Address: x.Address, Voter: !learns, Kind: x.Kind})
-	}
-	slices.SortFunc(all, func(a, b Member) int { return cmp.Compare(a.ID, b.ID) })
-	return all
-}
+// What a process reports of itself.
+type (
+	Status  = meter.Status
+	Member  = meter.Member
+	Figures = meter.Figures
+)
 
 // Comparison contains the results of comparing a list server's state with that of the others.
 type Comparison = compare.Stats

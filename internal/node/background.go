@@ -8,6 +8,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/node/catchup"
 	"paxos/internal/node/machine"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -195,7 +196,7 @@ func (b *background) write(j job) {
 func (b *background) waitForCheckpoint(ctx context.Context) error {
 	for b.checkpointing && b.machine.Checkpoints.Pending() >= 2*b.limits.Threshold {
 		if b.machine.WatchHealth(b.now()) != health.DiskStalled {
-			b.o.Probe.waitsForDisk()
+			b.o.Probe.WaitsForDisk()
 		}
 		if more, err := b.awaitWorker(ctx.Done()); !more || err != nil {
 			return err
@@ -204,7 +205,7 @@ func (b *background) waitForCheckpoint(ctx context.Context) error {
 	return nil
 }
 
-// awaitWorker waits until the worker has finished a job or failed, or for waitReportEvery. It returns
+// awaitWorker waits until the worker has finished a job or failed, or for meter.WaitReportEvery. It returns
 // more as false after a failure or the end, when there is nothing to wait for.
 func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 	b.o.environment.scheduler.beforeWait(b.worker.workNext)
@@ -214,7 +215,7 @@ func (b *background) awaitWorker(end <-chan struct{}) (more bool, err error) {
 		if err := b.onWorkResult(res); err != nil {
 			return false, err
 		}
-	case <-time.After(waitReportEvery):
+	case <-time.After(meter.WaitReportEvery):
 	case <-b.failure.Done():
 	case <-end:
 		return false, nil

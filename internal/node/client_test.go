@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/node/submit"
 	"paxos/protocol"
 )
 
@@ -21,7 +22,7 @@ func TestAClientWithoutAMajorityPointsToTheStatus(t *testing.T) {
 				defer cancel()
 				var log bytes.Buffer
 				values := 0
-				_, _ = RunClient(ctx, ClientOptions{
+				_, _ = submit.Run(ctx, submit.Options{
 					Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: cluster.cluster, Acceptors: 1, Pause: statusEvery + time.Second,
 					Transport: cluster.net.Join(protocol.RoleClient.Joins()...), Log: hclog.New(&hclog.LoggerOptions{Output: &log}),
 					Next: func() ([]byte, error) {

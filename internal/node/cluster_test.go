@@ -14,6 +14,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/testbed"
+	"paxos/internal/node/meter"
+	"paxos/internal/node/submit"
 	"paxos/internal/transport/memory"
 	"paxos/list"
 	"paxos/protocol"
@@ -27,7 +29,7 @@ type testCluster struct {
 	quorum  protocol.Quorum
 	cluster protocol.ClusterID
 	tune    func(*Options)
-	probe   *Probe // used by the clients
+	probe   *meter.Probe // used by the clients
 }
 
 func newTestCluster(t *testing.T, acceptors int) *testCluster {
@@ -111,7 +113,7 @@ func (c *testCluster) submit(id protocol.NodeID, values []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	next, told := 0, uint64(0)
-	report, err := RunClient(ctx, ClientOptions{
+	report, err := submit.Run(ctx, submit.Options{
 		Acked: func(total uint64) {
 			if total <= told {
 				c.t.Errorf("client %d: %d values acknowledged, then %d", id, told, total)

@@ -15,29 +15,6 @@ type Condition = health.Condition
 // ConditionOK is the Condition of a member that can do its part.
 const ConditionOK = health.OK
 
-// Judge returns the Condition of the process if its list may be maxStale old, and the age that
-// is then allowed with the delay of the cluster's links. For Status.Condition, maxStale is 5 s.
-func (f *Figures) Judge(maxStale time.Duration) (c Condition, allowed time.Duration) {
-	v := health.Vitals{
-		Unanswered:  f.Unanswered,
-		Found:       f.Condition,
-		Removed:     f.Removed,
-		Recovering:  f.Integrity.Recovering,
-		Space:       health.Space{Low: f.Low, Full: f.Full},
-		Leaderless:  f.Leader == 0 && f.Role != protocol.RoleClient, // a client follows none
-		LeaderHeard: f.LeaderHeard,
-		Stale:       f.Stale,
-		MaxStale:    maxStale,
-		Quorum:      f.QuorumRoundTrip,
-	}
-	for _, link := range f.Links {
-		if link.ID == f.Leader && link.Bad {
-			v.SlowLink = link.RoundTrip
-		}
-	}
-	return v.Condition(), v.StaleLimit()
-}
-
 // condition returns the Condition for a Status that is otherwise complete.
 func (c *core) condition(now protocol.Time, st Status) Condition {
 	f := Figures{Status: st, Role: c.o.Self.Role, LeaderHeard: c.leaderHeard(now)}

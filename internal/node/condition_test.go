@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
+	"paxos/internal/node/survey"
 	"paxos/protocol"
 )
 
@@ -29,10 +30,9 @@ func TestASurveyShowsAnAcceptorWhoseCommitHangs(t *testing.T) {
 		c.submit(2, numbered("after", 1))
 		time.Sleep(25 * time.Second)
 
-		surveyor := c.options(protocol.RoleClient, 9)
-		surveyor.Transport = c.net.Join(protocol.GroupClients, protocol.GroupProposers)
+		surveyor := c.surveyOptions(9)
 		defer surveyor.Transport.Close()
-		status, err := Survey(longContext(t), surveyor)
+		status, err := survey.Run(longContext(t), surveyor)
 		must(t, err)
 		if want := (map[protocol.NodeID]Condition{1: health.OK, 2: health.OK, 3: health.DiskStalled}); !maps.Equal(status.Conditions, want) {
 			t.Errorf("the conditions are %v, want %v", status.Conditions, want)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/node/submit"
 	"paxos/internal/transport"
 	"paxos/internal/transport/memory"
 	"paxos/protocol"
@@ -104,7 +105,7 @@ func TestAStalledClientSuspectsJumboFramesAndLogsTheEnd(t *testing.T) {
 			time.AfterFunc(4*statusEvery, func() { c.net.SetFaults(memory.Faults{}) })
 			var log bytes.Buffer
 			values := 0
-			_, err := RunClient(t.Context(), ClientOptions{
+			_, err := submit.Run(t.Context(), submit.Options{
 				Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: c.cluster, Acceptors: 1, Window: 1, Network: describeWire,
 				Transport: sizedTransport{c.net.Join(protocol.GroupClients), datagram}, Log: hclog.New(&hclog.LoggerOptions{Output: &log}),
 				Next: func() ([]byte, error) {

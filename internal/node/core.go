@@ -19,7 +19,7 @@ import (
 // core has the parts that a process of every role has.
 type core struct {
 	o       *Options
-	sizes   Sizes
+	sizes   messages.Sizes
 	failure *failure
 	meter   *meter.Meter
 
@@ -35,7 +35,7 @@ type core struct {
 	spaceWatch *spaceWatch
 	feed       *feed // nil without Options.Entries
 
-	volume inquiry[*volumeFigures]
+	volume meter.Inquiry[*volumeFigures]
 
 	formatted bool // the store was formatted at this start
 	lag       lag
@@ -53,7 +53,7 @@ type wiring struct {
 
 // openCore restores a process from its store.
 func openCore(o *Options, w wiring) (*core, error) {
-	sizes, err := SizesFor(o.Transport.MaxDatagram(), o.Quorum.Size())
+	sizes, err := messages.SizesFor(o.Transport.MaxDatagram(), o.Quorum.Size())
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +187,7 @@ func (c *core) checkAddress() error {
 		return nil
 	}
 	members := c.machine.List.Members()
-	own, other := addressOwner(toMembers(&members), c.o.Self.ID, c.o.Address)
+	own, other := addressOwner(meter.MembersOf(&members), c.o.Self.ID, c.o.Address)
 	switch {
 	case other.ID != 0:
 		return fmt.Errorf("%w: the store in %s is that of member %s, at %s, but it is started at %s, the place of member %s: name the folder of that member, or start this one in its own place; if member %s has moved there: paxos member move",

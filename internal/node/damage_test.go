@@ -13,13 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
 )
 
-func (h *manualHost) integrity() Integrity {
+func (h *manualHost) integrity() meter.Integrity {
 	return h.process.Integrity()
 }
 
@@ -104,7 +105,7 @@ func TestAServerThatHasLostVotesWaitsForTheOneThatHasThem(t *testing.T) {
 
 			intact.start()
 			w.until("the server has recovered", func() bool {
-				return damaged.integrity() == Integrity{Repairs: 1, ScrubbedAt: damaged.integrity().ScrubbedAt}
+				return damaged.integrity() == meter.Integrity{Repairs: 1, ScrubbedAt: damaged.integrity().ScrubbedAt}
 			})
 			intact.crash()
 			w.appendAll([]string{"next"})

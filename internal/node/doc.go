@@ -3,7 +3,7 @@
 //
 // A process consists of
 //
-//   - the machine (internal/machine): the cores of this process and the list behind them. It has no
+//   - the machine (package machine): the cores of this process and the list behind them. It has no
 //     goroutine and no clock. Each call handles one event, and its output is gathered in a protocol.Output;
 //   - the event loop, which is the same for every role. It receives datagrams, steps
 //     the machine, sends its messages, and calls a list of components at fixed points of each turn;
@@ -12,7 +12,7 @@
 //     them to peers, one scrubs the store, and in a learner a feed passes on the list's entries.
 //
 // [Run] runs an acceptor, proposer or learner. [StartServer] runs a list server: all three in
-// one machine, with a front end (internal/frontend) for commands and linearizable reads.
+// one machine, with a front end (package frontend) for commands and linearizable reads.
 // The transport does not return a list server's own messages. The machine receives them
 // directly or, if they wait for the disk, from its mailbox once they are durable
 // (mailbox.go). A program that embeds the engine waits for a Proposal.
@@ -31,14 +31,15 @@
 //
 // # Files
 //
-//   - api.go, figures.go, limits.go and options.go: the types that callers see;
+//   - api.go, limits.go and options.go: the types that callers see; package meter has the status and the figures;
 //   - core.go and open.go: the parts that every process has, and how they are put together;
 //   - loop.go: one turn, and the interface of a component; run.go: the start and the end;
 //   - the components: calls.go, reporter.go, feed.go, integrity.go, recorder.go, background.go (with
-//     worker.go, move.go, pause.go and tidy.go), space.go, role_server.go, role_datagram.go (with contact.go), once.go and load.go;
-//   - server*.go, observer.go and process*.go: the ways to use the loop;
-//   - client*.go: the loop of a client, which has no store;
-//   - survey.go: the loop that asks the multicast roles for their state, or for the sizes of values.
+//     worker.go, move.go, pause.go and tidy.go), space.go, role_server.go, role_datagram.go (with contact.go) and once.go;
+//   - server*.go, observer.go and process*.go: the ways to use the loop.
+//
+// Processes without a store have loops of their own: package submit has that of a
+// client, and package survey the one that asks the multicast roles for their state.
 //
 // # Order of operations
 //
@@ -60,16 +61,16 @@
 // # Damage
 //
 // A read that meets a damaged chunk, image or checkpoint queues the part. The loop fetches a copy
-// from a peer, and the worker writes it (internal/repair). A scrubber reads the store in the
-// background to find such parts (internal/scrub, upkeep.go). An acceptor whose log was damaged
+// from a peer, and the worker writes it (package repair). A scrubber reads the store in the
+// background to find such parts (upkeep.go). An acceptor whose log was damaged
 // recovers before it sends promises again (rule 14). Messages from stores that
 // contradict the bindings do not reach the list (rule 10). [Integrity] reports all this.
-// A process ends if its store is an older copy (internal/rollback), or its files are deleted (upkeep.go).
+// A process ends if its store is an older copy (package rollback), or its files are deleted (upkeep.go).
 //
 // # A bounded list
 //
 // Trims are commands (list.Front). The leader proposes the time for a limit of age, and the
-// worker finds the trims that need the chunks (internal/sweep). A checkpoint lets the trimmed chunks go, and further
+// worker finds the trims that need the chunks (package sweep). A checkpoint lets the trimmed chunks go, and further
 // steps of the worker give their space back (tidy.go).
 //
 // # Bounded memory

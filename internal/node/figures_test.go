@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/node/meter"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -167,20 +168,18 @@ func TestWhatIsDroppedIsCountedByReason(t *testing.T) {
 	}
 }
 
-// The timer measures one value at a time, always the last one offered.
-func TestTheAckTimerTakesTheTimeOfOneValueAtATime(t *testing.T) {
-	timer := newAckTimer()
-	at := func(ms int, offered, acked uint64) {
-		timer.observe(protocol.Time(0).Add(time.Duration(ms)*time.Millisecond), offered, acked)
+func TestAClientReportsOnItsValues(t *testing.T) {
+	c := newTestCluster(t, 3)
+	c.startAll(3, 1, 0)
+	values := numbered("value", 300)
+	probe := new(meter.Probe)
+	c.probe = probe
+	c.submit(1, values)
+	f, known := probe.Figures() // the last figures of a process that has stopped
+	if !known || f.Role != protocol.RoleClient || f.Client == nil || f.Proposer != nil || f.Learner != nil {
+		t.Fatalf("%v: %+v", known, f)
 	}
-	at(0, 0, 0)
-	at(10, 5, 0)
-	at(20, 9, 4)
-	at(25, 9, 9) // the fifth, after 15 ms
-	at(40, 10, 9)
-	at(45, 12, 10) // the tenth, after 5 ms
-	at(90, 12, 12) // the twelfth, after 45 ms
-	if got := timer.took.Counts(); got.Count != 3 || time.Duration(got.Sum) != 65*time.Millisecond {
-		t.Errorf("%d values in %v", got.Count, time.Duration(got.Sum))
+	if f.Histograms.Acks.Count == 0 || f.Histograms.Acks.Sum == 0 || f.Network.SentDatagrams == 0 {
+		t.Errorf("%+v, %+v", f.Histograms.Acks, f.Network)
 	}
 }

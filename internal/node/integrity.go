@@ -11,30 +11,13 @@ import (
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/repair"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
 )
-
-// Integrity describes the damage to a process's store, and its repair.
-type Integrity struct {
-	// Recovering is set while the process may have lost votes, and takes no part in elections.
-	Recovering bool
-	// Damaged is the number of parts that wait for a repair: chunks, images, and the checkpoint.
-	Damaged int
-	// Repairs is the number of repaired parts and salvaged logs in the life of the store, and of the rebuilds in its folder.
-	Repairs uint64
-	// ScrubbedAt is when the scrubber last ended a full pass; zero if it never has.
-	ScrubbedAt time.Time
-	// Problem describes what the process waits for, and the way out; empty if there is nothing.
-	Problem string
-	// NeedsOperator is set if the Problem cannot end by itself.
-	NeedsOperator bool
-	// RebuiltAt is when a rebuild last replaced the store; zero if none has.
-	RebuiltAt time.Time
-}
 
 // integrity finds damage to the store, and repairs it.
 type integrity struct {
@@ -126,9 +109,9 @@ func (g *integrity) deadline() protocol.Time { return g.repairer.Deadline() }
 func (g *integrity) stop() { close(g.upkeep.stop) }
 
 // state returns the Integrity of the store. Only the event loop may call it.
-func (g *integrity) state(now protocol.Time) Integrity {
+func (g *integrity) state(now protocol.Time) meter.Integrity {
 	damage := g.damage.State()
-	i := Integrity{Recovering: g.machine.Recovering(), Damaged: damage.Damaged}
+	i := meter.Integrity{Recovering: g.machine.Recovering(), Damaged: damage.Damaged}
 	i.ScrubbedAt, i.Repairs = g.upkeep.scrubber.Progress()
 	if n := len(g.rebuilds); n > 0 {
 		i.Repairs += uint64(n)

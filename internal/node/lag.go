@@ -8,10 +8,6 @@ import (
 	"paxos/protocol"
 )
 
-// CatchUp describes how far a member has caught up. Percent is from 0 to 99. Left is an estimate
-// of the time that is left, and negative while the member does not gain on the others.
-type CatchUp = stats.Progress
-
 // lag follows a process that catches up. It does so in stages, each with its own progress:
 // the transfer of a peer's checkpoint if it needs one, and then the decisions after that.
 type lag struct {
@@ -43,7 +39,7 @@ func (l *lag) observe(now protocol.Time, stage lagStage, count stats.Work, stale
 }
 
 // report returns the progress of a process in the given condition, or nil if it does not catch up.
-func (l *lag) report(now protocol.Time, c Condition) *CatchUp {
+func (l *lag) report(now protocol.Time, c Condition) *stats.Progress {
 	lasts := l.behind && now.Sub(l.began) >= noticeableLag
 	if l.stage.fetching || lasts && health.CatchesUp(c) {
 		return new(l.meter.Report())

@@ -10,6 +10,7 @@ import (
 	"paxos/client"
 	"paxos/internal/node/inspectsocket"
 	"paxos/internal/node/messages"
+	"paxos/internal/node/submit"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -74,7 +75,7 @@ func newLoop(c *core, role component, callers ...component) *loop {
 	}
 	if c.o.Load != nil {
 		sender := client.New(client.Config{Nonce: c.o.environment.nonce(), Seed: c.o.Load.Seed, SubmitBytes: c.sizes.Submit})
-		all = append(all, newLoad(c.o.Load, sender, c.machine))
+		all = append(all, load{Runner: submit.NewRunner(c.o.Load, sender, c.machine)})
 	}
 	return &loop{core: c, components: all, recorder: recorder}
 }
@@ -102,8 +103,8 @@ func (l *loop) turn(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.o.Probe.beginTurn()
-	defer l.o.Probe.endTurn()
+	l.o.Probe.BeginTurn()
+	defer l.o.Probe.EndTurn()
 	// This comes first, so that a process whose disk has failed handles no further message (rule 9).
 	if err := l.background.collect(); err != nil {
 		return err
@@ -207,4 +208,25 @@ func earliest(deadlines ...protocol.Time) (next protocol.Time) {
 		}
 	}
 	return next
+}
+
+// load is the component for Options.Load.
+type load struct {
+	passive
+	*submit.Runner
+}
+
+func (l load) settled(now protocol.Time) { l.Settled(now) }
+func (l load) deadline() protocol.Time   { return l.Deadline() }
+
+func (l load) tick(now protocol.Time) error {
+	l.Step(now)
+	return nil
+}
+
+func (l load) endTurn(context.Context, protocol.Time) error {
+	if l.Finished() {
+		return errFinished
+	}
+	return nil
 }

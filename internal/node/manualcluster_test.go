@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/client"
+	"paxos/internal/node/messages"
 	"paxos/internal/transport"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -336,7 +337,7 @@ type handClient struct {
 
 func (w *manualCluster) client(id protocol.NodeID, values []string) *handClient {
 	peer := protocol.Peer{Role: protocol.RoleClient, ID: id}
-	sizes, err := SizesFor(1400, w.voters)
+	sizes, err := messages.SizesFor(1400, w.voters)
 	if err != nil {
 		w.t.Fatal(err)
 	}

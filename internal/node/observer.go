@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"paxos/internal/node/membership"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -40,7 +41,7 @@ func (o *Observer) Acceptors(ctx context.Context) (members []Member, changing bo
 		return nil, false, err
 	}
 	now := o.server.members()
-	return toMembers(&now), now.Changing(), nil
+	return meter.MembersOf(&now), now.Changing(), nil
 }
 
 // AddAcceptor adds an acceptor as a learner. Once the acceptor runs, with an empty store, and

@@ -6,9 +6,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/base/stats"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/space"
+	"paxos/internal/node/submit"
 	"paxos/internal/transport"
 	"paxos/list"
 	"paxos/protocol"
@@ -115,7 +116,7 @@ type Options struct {
 	FreeBytes func(dir string) (int64, error)
 
 	// Load, if not nil, is a client that runs in the proposer's process.
-	Load *Load
+	Load *submit.Load
 
 	Timing Timing
 	// PortCheck makes an acceptor or proposer detect the end of the leader's process without a
@@ -124,7 +125,7 @@ type Options struct {
 	PortCheck bool
 
 	// Probe, if not nil, gives access to the figures of the running process.
-	Probe *Probe
+	Probe *meter.Probe
 
 	// SegmentBytes is the size of a log file, a multiple of 512; 0 means 4 MiB, or 256 KiB
 	// for roles that log little. It must be at least four times the size of a value.
@@ -152,41 +153,6 @@ type Timing struct {
 	Heartbeat   time.Duration // interval between a leader's heartbeats; default 50 ms
 	ElectionMin time.Duration // shortest silence before a proposer runs for leader; default 500 ms
 	ElectionMax time.Duration // longest; default 800 ms
-}
-
-// Load is a closed loop of commands from a client inside the proposer's
-// own process. It measures what a program that embeds the engine observes.
-type Load struct {
-	// Phases are run one after the other. The sender of a phase must then
-	// wake the transport. Between two phases the client is idle. When the
-	// channel is closed and all phases are over, the process ends.
-	Phases <-chan Phase
-	// Payload returns the next payload, of n bytes. It is copied immediately.
-	Payload func(n int) []byte
-	Seed    uint64
-}
-
-// Phase keeps InFlight commands of PayloadBytes unacknowledged.
-// The measurement starts after Warmup. It lasts for Duration or,
-// if Commands is not 0, until that many commands are acknowledged.
-type Phase struct {
-	InFlight     int // at most protocol.SessionWindow
-	PayloadBytes int
-	Warmup       time.Duration
-	Duration     time.Duration
-	Commands     uint64
-	// Done is called by the event loop once all commands of the phase are
-	// acknowledged, or loadEndTimeout after its end. It must not block.
-	Done func(LoadReport)
-}
-
-// LoadReport is the result of a phase. Latency is measured from
-// passing a command to the client until its acknowledgement.
-type LoadReport struct {
-	Acked   uint64 // during the measurement, as are Elapsed and Latency
-	Elapsed time.Duration
-	Latency *stats.Histogram
-	All     uint64 // acknowledged in total, including before and after the measurement
 }
 
 func (o *Options) proposes() bool {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"paxos/internal/node/meter"
 	"paxos/learner"
 	"paxos/protocol"
 )
@@ -36,12 +37,12 @@ func TestPayloadsMayBeReusedWhileTheirCallIsPending(t *testing.T) {
 
 // The last answer of the event loop is returned again when the loop hangs or has ended.
 func TestCallersOfFiguresShareNoMemory(t *testing.T) {
-	var p Probe
-	p.attach(func() {}, func(*Figures) {}, Figures{
+	var p meter.Probe
+	p.Attach(func() {}, func(*Figures) {}, Figures{
 		Status:  Status{Members: []Member{{ID: 1}}, First: []Member{{ID: 1}}, Drops: map[string]uint64{"foreign": 1}},
 		Learner: &learner.Stats{Answered: 1},
 	})
-	p.detach()
+	p.Detach()
 	f, _ := p.Figures()
 	f.Members[0].ID, f.First[0].ID, f.Drops["foreign"], f.Learner.Answered = 2, 2, 2, 2
 	if f, _ = p.Figures(); f.Members[0].ID != 1 || f.First[0].ID != 1 || f.Drops["foreign"] != 1 || f.Learner.Answered != 1 {

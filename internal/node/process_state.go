@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"paxos/internal/node/frontend"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/space"
 	"paxos/list"
 	"paxos/protocol"
@@ -95,4 +96,4 @@ func (p *Process) Sizes() []Bound {
 const maxBallots = 8
 
 // Integrity describes the damage to the store, and its repair.
-func (p *Process) Integrity() Integrity { return p.loop.integrity.state(p.loop.now()) }
+func (p *Process) Integrity() meter.Integrity { return p.loop.integrity.state(p.loop.now()) }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"paxos/internal/node/scrub"
+	"paxos/internal/node/repair"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -19,7 +19,7 @@ type upkeepTimers struct {
 func newUpkeepTimers(u *upkeep, now protocol.Time) upkeepTimers {
 	t := upkeepTimers{upkeep: u}
 	if u.interval > 0 {
-		t.scrubAt = now.Add(scrub.StartDelay)
+		t.scrubAt = now.Add(repair.StartDelay)
 	}
 	return t
 }

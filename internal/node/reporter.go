@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/core/version"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -50,7 +51,7 @@ func (r *reporter) start(now protocol.Time) {
 		"role", o.Self.Role.String(), "id", o.Self.ID, "cluster", o.Cluster.String(), "acceptors", o.Quorum.Size(), "store", r.store.Identity().Store.String(),
 		"applied", l.Applied(), "length", l.Length(), "datagram_bytes", o.Transport.MaxDatagram(), "window_bytes", o.Transport.Window())...)
 	if o.Probe != nil {
-		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(now))
+		o.Probe.Attach(o.Transport.Wake, r.addLive, r.figures(now))
 	}
 }
 
@@ -75,8 +76,8 @@ func (r *reporter) endTurn(_ context.Context, now protocol.Time) error {
 			r.o.Log.Debug("counters", r.counters()...)
 		}
 	}
-	if r.o.Probe.wanted() || due && r.o.Probe != nil { // it needs recent figures if the loop gets stuck
-		r.o.Probe.report(r.figures(now))
+	if r.o.Probe.Wanted() || due && r.o.Probe != nil { // it needs recent figures if the loop gets stuck
+		r.o.Probe.Report(r.figures(now))
 	}
 	return nil
 }
@@ -89,7 +90,7 @@ func (r *reporter) notifyMembers() {
 	if !changed {
 		return
 	}
-	all := toMembers(&members)
+	all := meter.MembersOf(&members)
 	if r.machine.Dismissed() {
 		all = nil // this process must not disturb them, and may still have itself in its list
 	}

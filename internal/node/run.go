@@ -58,7 +58,7 @@ func (l *loop) start() {
 // stop ends the goroutines and closes the store: after a failure as
 // it is, otherwise with everything durable and a last checkpoint.
 func (l *loop) stop(cause error) error {
-	defer l.o.Probe.detach()
+	defer l.o.Probe.Detach()
 	err := cause
 	switch {
 	case err == nil:

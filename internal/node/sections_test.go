@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/core/section"
-	"paxos/internal/node/scrub"
+	"paxos/internal/node/repair"
 	"paxos/protocol"
 )
 
@@ -24,7 +24,7 @@ func TestAListServerIndexesItsChunks(t *testing.T) {
 		must(t, w.await(h.process.Append(payloads(numbered("v", protocol.ChunkEntries)...))))
 	}
 	h.startWith(asLatest)
-	if w.pass(2 * scrub.StartDelay); !h.hasSections() {
+	if w.pass(2 * repair.StartDelay); !h.hasSections() {
 		t.Error("a chunk has no index")
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"paxos/internal/core/health"
 	"paxos/internal/node/frontend"
+	"paxos/internal/node/meter"
 	"paxos/internal/sys/logger"
 	"paxos/list"
 	"paxos/protocol"
@@ -47,7 +48,7 @@ func StartServer(o Options) (*Server, error) {
 
 func launch(o Options) (*Server, error) {
 	if o.Probe == nil {
-		o.Probe = new(Probe)
+		o.Probe = new(meter.Probe)
 	}
 	var logOwner logger.Owner
 	o.Log, logOwner = logger.Queued(o.Log)
@@ -278,7 +279,7 @@ func (s *Server) Figures() (Figures, bool) {
 		f.Front = view.front
 		f.Applied = view.applied
 		f.Decided = max(f.Decided, view.applied)
-		f.setMembers(&view.members)
+		f.SetMembers(&view.members)
 	}
 	return f, known
 }

@@ -9,6 +9,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/node/frontend"
 	"paxos/internal/node/membership"
+	"paxos/internal/node/meter"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -43,7 +44,7 @@ func (s *Server) AddMemberAs(ctx context.Context, address string, kind protocol.
 		return Member{}, err
 	}
 	members := s.members()
-	for _, m := range toMembers(&members) {
+	for _, m := range meter.MembersOf(&members) {
 		if m.Address == address {
 			return m, nil
 		}

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paxos/internal/node/frontend"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -70,7 +71,7 @@ func (s *Server) evictEarlierSessions(ctx context.Context) error {
 func (s *Server) earlierSessions(protocol.Time) []protocol.SessionID {
 	members := s.loop.machine.List.Members()
 	var ids []protocol.NodeID
-	for _, m := range toMembers(&members) {
+	for _, m := range meter.MembersOf(&members) {
 		ids = append(ids, m.ID)
 	}
 	return s.loop.machine.Frontend.EarlierSessions(ids)

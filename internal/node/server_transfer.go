@@ -12,6 +12,7 @@ import (
 	"paxos/internal/node/frontend"
 	"paxos/internal/node/links"
 	"paxos/internal/node/machine"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -79,8 +80,9 @@ type transfer struct {
 // that the request goes to the leader that it has checked, and not to a successor.
 func (t *transfer) step(now protocol.Time, m *machine.Machine) error {
 	leader := m.Leader()
-	successors := slices.DeleteFunc(toMembers(new(m.List.Members())), func(x Member) bool {
-		return !x.mayLead() || t.to != 0 && x.ID != t.to || t.to == 0 && x.ID == leader
+	successors := slices.DeleteFunc(meter.MembersOf(new(m.List.Members())), func(x Member) bool {
+		mayLead := x.Voter && x.Kind != protocol.KindWitness
+		return !mayLead || t.to != 0 && x.ID != t.to || t.to == 0 && x.ID == leader
 	})
 	switch {
 	case len(successors) == 0 && t.to != 0:

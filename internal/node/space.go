@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/node/space"
 	"paxos/protocol"
 )
 
@@ -65,12 +66,9 @@ func (w *spaceWatch) check(now protocol.Time) {
 	w.logChange(before)
 }
 
-// freeSpaceRemedy is the advice for a list that fills its disks.
-const freeSpaceRemedy = "drop old values with paxos trim or paxos retention, or free space"
-
 func (w *spaceWatch) logChange(before freeSpace) {
 	fields := []any{"dir", w.o.DataDir, "bytes", w.free, "reserve", w.reserve}
-	remedy := freeSpaceRemedy
+	remedy := space.Remedy
 	switch {
 	case w.o.Images, w.o.Witness: // no trim frees its space
 		remedy = "free space"

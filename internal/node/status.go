@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
+	"paxos/internal/node/meter"
 	"paxos/internal/sys/logger"
-	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -51,9 +51,9 @@ func (c *core) status(now protocol.Time) Status {
 		st.QuorumRoundTrip = m.Links.LeaderRoundTrip(now)
 	}
 	members := m.List.Members()
-	st.setMembers(&members)
+	st.SetMembers(&members)
 	st.Removed = m.Removed()
-	st.setVersions(m.Features.Reports())
+	st.SetVersions(m.Features.Reports())
 	for _, first := range members.First {
 		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
 	}
@@ -67,16 +67,10 @@ func (c *core) status(now protocol.Time) Status {
 	return st
 }
 
-func (st *Status) setMembers(members *list.Members) {
-	st.Members = toMembers(members)
-	st.Epoch = members.Epoch
-	st.Changing = members.Changing()
-}
-
 // links returns Status.Links of a list server.
-func (c *core) links(now protocol.Time) (all []Link) {
+func (c *core) links(now protocol.Time) (all []meter.Link) {
 	for _, l := range c.machine.Links.All() {
-		all = append(all, Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
+		all = append(all, meter.Link{ID: l.ID, RoundTrip: l.RoundTrip(now), Backlog: l.Backlog(), Bad: l.Slow(now)})
 	}
 	return all
 }
@@ -87,7 +81,7 @@ func (c *core) figures(now protocol.Time) Figures {
 		Status: c.status(now), Role: c.o.Self.Role, StoreID: c.store.Identity().Store,
 		Leaders: c.meter.Leaders, LeaderFailures: c.meter.LeaderFailures, LeaderHeard: c.leaderHeard(now),
 		Checkpoint: c.machine.Checkpoints.Last(), Checkpointing: c.background.checkpointing, PendingBytes: c.machine.Checkpoints.Pending(),
-		CatchUps: CatchUps{Begun: c.machine.CatchUp.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Running: c.machine.CatchUp.Active()},
+		CatchUps: meter.CatchUps{Begun: c.machine.CatchUp.Transfer(), Installed: c.meter.Installed, Rejected: c.meter.Rejected, Running: c.machine.CatchUp.Active()},
 		Compared: c.machine.Comparer.Stats(),
 	}
 	f.DiskRecords, f.DiskMessages = c.disk.Waiting()
@@ -132,7 +126,7 @@ func (c *core) addLive(f *Figures) {
 	f.Network = c.o.Transport.Stats()
 	f.FreeBytes = -1
 	f.VolumeBytes = -1
-	volume, unanswered := c.volume.get(volumeTimeout, nil, func() { go c.readVolume() })
+	volume, unanswered := c.volume.Get(volumeTimeout, nil, func() { go c.readVolume() })
 	if volume != nil {
 		f.Store = volume.store
 		f.FreeBytes = volume.free
@@ -144,7 +138,7 @@ func (c *core) addLive(f *Figures) {
 	served := c.background.peers.Stats()
 	f.CatchUps.Answered, f.CatchUps.Dropped, f.CatchUps.Waiting = served.Answered, served.Dropped, served.Waiting
 	m := c.meter
-	f.Histograms = Histograms{
+	f.Histograms = meter.Histograms{
 		Syncs: m.Syncs.Counts(), Records: m.Records.Counts(), Bytes: m.Bytes.Counts(),
 		Commands: m.Commands.Counts(), Checkpoints: m.Checkpoints.Counts(),
 	}
@@ -171,5 +165,5 @@ func (c *core) readVolume() {
 	if size, err := volumeBytes(c.o.DataDir); err == nil {
 		v.size = size
 	}
-	c.volume.answer(v)
+	c.volume.Answer(v)
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
 	"os"
 	"slices"
 	"strings"
@@ -83,19 +82,6 @@ func TestARoleThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
 	if err := r.stop(c.awaitDiagnosis(protocol.GroupAcceptors, log, r.run)); err != nil {
 		t.Error(err)
 	}
-}
-
-func TestAClientThatHearsOnlyOtherClustersReportsIt(t *testing.T) {
-	c := newTestCluster(t, 1)
-	log := new(logBuffer)
-	r, err := openClient(ClientOptions{
-		Self: protocol.Peer{Role: protocol.RoleClient, ID: 1}, Cluster: c.cluster, Acceptors: 1,
-		Transport: c.net.Join(protocol.GroupClients), Log: hclog.New(&hclog.LoggerOptions{Output: log}),
-		Next: func() ([]byte, error) { return nil, io.EOF },
-	})
-	must(t, err)
-	r.diagnoseAt = 0
-	c.awaitDiagnosis(protocol.GroupClients, log, r.loop)
 }
 
 // awaitDiagnosis runs a loop that receives a message

@@ -7,7 +7,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/node/scrub"
+	"paxos/internal/node/repair"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/storage"
@@ -20,7 +20,7 @@ import (
 type upkeep struct {
 	store     *storage.Store
 	log       hclog.Logger
-	scrubber  *scrub.Scrubber
+	scrubber  *repair.Scrubber
 	scrubTurn chan struct{}
 	interval  time.Duration // between two passes; negative: there are none
 	journaled bool          // the journal records the end of the log
@@ -49,7 +49,7 @@ func newUpkeep(o *Options, store *storage.Store, repairs func() uint64) *upkeep 
 		u.requested = make(chan struct{}, 1)
 	}
 	hasSpace := func() bool { return o.optionalBytes() > 0 }
-	u.scrubber = scrub.New(scrub.Config{Store: store, Log: o.Log, Interval: u.interval, Now: o.environment.date, Repairs: repairs, HasSpace: hasSpace})
+	u.scrubber = repair.NewScrubber(repair.ScrubConfig{Store: store, Log: o.Log, Interval: u.interval, Now: o.environment.date, Repairs: repairs, HasSpace: hasSpace})
 	return u
 }
 

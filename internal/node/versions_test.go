@@ -15,6 +15,7 @@ import (
 
 	"paxos/internal/core/version"
 	"paxos/internal/node/features"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -63,7 +64,7 @@ func TestAnAcceptorThatIsTooOldVotesButCannotCatchUp(t *testing.T) {
 	if length := old.process.List().Length(); length != 0 {
 		t.Errorf("it has caught up to %d values", length)
 	}
-	if st := first.currentStatus(); st.ClusterVersion != 3 || st.Versions[2] != (MemberVersion{ID: 3, Version: 2, TooOld: true}) {
+	if st := first.currentStatus(); st.ClusterVersion != 3 || st.Versions[2] != (meter.MemberVersion{ID: 3, Version: 2, TooOld: true}) {
 		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
 	}
 	if strings.Count(log.String(), `0.3 or earlier: role=acceptor id=3 remedy="`+version.Remedy) != 1 {
@@ -132,7 +133,7 @@ func TestAFounderThatHasNeverRunHoldsUpTrimsAndBatchesButNoNotes(t *testing.T) {
 			t.Errorf("request %d: %v", i, err)
 		}
 	}
-	if st := w.hosts[0].currentStatus(); st.ClusterVersion != 3 || !slices.Equal(st.Versions, []MemberVersion{{ID: 1, Version: 3}, {ID: 2, Version: 3}}) {
+	if st := w.hosts[0].currentStatus(); st.ClusterVersion != 3 || !slices.Equal(st.Versions, []meter.MemberVersion{{ID: 1, Version: 3}, {ID: 2, Version: 3}}) {
 		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
 	}
 	w.host(protocol.RoleServer, 3).start()

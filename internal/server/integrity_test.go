@@ -10,13 +10,14 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/server/servertest"
 	"paxos/storage"
 )
 
 func TestTheStatusHasTheIntegrityOfTheStore(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		for want, integrity := range map[string]node.Integrity{
+		for want, integrity := range map[string]meter.Integrity{
 			`{"recovering":false,"damaged":0,"repairs":0,"needs_operator":false}`: {},
 			`{"recovering":true,"damaged":2,"repairs":3,"scrubbed_at":"2001-02-03T04:05:06Z","problem":"rot","needs_operator":true}`: {
 				Recovering: true, Damaged: 2, Repairs: 3, ScrubbedAt: time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC), Problem: "rot", NeedsOperator: true,
@@ -36,7 +37,7 @@ func TestTheStatusHasTheIntegrityOfTheStore(t *testing.T) {
 func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const problem = "the store has a problem"
-		for integrity, named := range map[node.Integrity]bool{
+		for integrity, named := range map[meter.Integrity]bool{
 			{Problem: problem, Recovering: true}:    true,
 			{Problem: problem, NeedsOperator: true}: true,
 			{Problem: problem, Damaged: 1}:          false,

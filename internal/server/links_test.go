@@ -11,6 +11,7 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/server/servertest"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -19,7 +20,7 @@ import (
 // linkedEngine is an engine that measures its links.
 type linkedEngine struct {
 	*servertest.Engine
-	links       []node.Link
+	links       []meter.Link
 	leaderHeard time.Duration
 	quorum      time.Duration
 }
@@ -31,7 +32,7 @@ func newLinkedEngine(trips ...int) *linkedEngine {
 		id := protocol.NodeID(i + 2)
 		e.Members = append(e.Members, node.Member{ID: id, Address: "127.0.0.1:500" + id.String(), Voter: true})
 		if ms > 0 {
-			e.links = append(e.links, node.Link{ID: id, RoundTrip: time.Duration(ms) * time.Millisecond, Backlog: 5000, Bad: ms >= 1000})
+			e.links = append(e.links, meter.Link{ID: id, RoundTrip: time.Duration(ms) * time.Millisecond, Backlog: 5000, Bad: ms >= 1000})
 		}
 	}
 	return e

@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/core/health"
 	"paxos/internal/discovery"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -39,7 +41,7 @@ func (x *exchange) status() error {
 	})
 }
 
-func catchUp(c *node.CatchUp) *listclient.CatchUp {
+func catchUp(c *stats.Progress) *listclient.CatchUp {
 	if c == nil {
 		return nil
 	}
@@ -62,7 +64,7 @@ func memberList(members []node.Member) []listclient.Member {
 	return all
 }
 
-func versionList(members []node.MemberVersion) (all []listclient.MemberVersion) {
+func versionList(members []meter.MemberVersion) (all []listclient.MemberVersion) {
 	for _, m := range members {
 		all = append(all, listclient.MemberVersion(m))
 	}

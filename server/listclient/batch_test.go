@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/internal/node"
+	"paxos/internal/node/messages"
 	"paxos/protocol"
 	"paxos/server/value"
 )
@@ -51,7 +51,7 @@ func TestABatchFillsValuesOfTheLog(t *testing.T) {
 }
 
 func TestTheServersPackAsMuchIntoAValueAsTheClientThinks(t *testing.T) {
-	sizes, err := node.SizesFor(protocol.MaxDatagram, protocol.MaxAcceptors)
+	sizes, err := messages.SizesFor(protocol.MaxDatagram, protocol.MaxAcceptors)
 	if err != nil || sizes.Submit != logValue {
 		t.Errorf("%d bytes of commands in a value, want %d, %v", sizes.Submit, logValue, err)
 	}

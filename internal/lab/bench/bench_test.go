@@ -10,13 +10,13 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 )
 
 func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {
 	const text = `[{"in_flight":64,"bytes":16,"warmup_ns":1000000000,"duration_ns":3000000000},{"in_flight":1,"bytes":8,"commands":5}]`
 	var out bytes.Buffer
-	var last node.Phase
+	var last submit.Phase
 	parsed, err := ParseLoad(text, &out)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestALoadIsConfiguredAndReportsInJSON(t *testing.T) {
 	h := new(stats.Histogram)
 	h.Add(10*time.Microsecond, 98)
 	h.Add(time.Millisecond, 2)
-	last.Done(node.LoadReport{Acked: 100, Elapsed: 2 * time.Second, Latency: h})
+	last.Done(submit.LoadReport{Acked: 100, Elapsed: 2 * time.Second, Latency: h})
 	var r Result
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil {
 		t.Fatal(err)

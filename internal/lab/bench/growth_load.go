@@ -8,7 +8,7 @@ import (
 
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/local/cluster"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -88,7 +88,7 @@ func runClient(ctx context.Context, c config.Config, size int) error {
 		}
 		return payload, nil
 	}
-	_, err = node.RunClient(ctx, o)
+	_, err = submit.Run(ctx, o)
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 )
 
 // Result is the measurement of a phase, as `paxos bench` and a proposer print it.
@@ -34,7 +34,7 @@ func (r Result) PerSecond() float64 {
 
 // ParseLoad parses a JSON array of phases as the load of a proposer's
 // process. After each phase, a Result is written to out as one line of JSON.
-func ParseLoad(text string, out io.Writer) (*node.Load, error) {
+func ParseLoad(text string, out io.Writer) (*submit.Load, error) {
 	var phases []load.Phase
 	if err := json.Unmarshal([]byte(text), &phases); err != nil {
 		return nil, fmt.Errorf("phases of load: %w", err)
@@ -42,15 +42,15 @@ func ParseLoad(text string, out io.Writer) (*node.Load, error) {
 	if len(phases) == 0 {
 		return nil, errors.New("phases of load: there are none")
 	}
-	queue := make(chan node.Phase, len(phases))
+	queue := make(chan submit.Phase, len(phases))
 	results := json.NewEncoder(out)
 	for _, p := range phases {
-		queue <- node.Phase{InFlight: p.InFlight, PayloadBytes: p.Bytes, Warmup: p.Warmup, Duration: p.Duration, Commands: p.Commands, Done: func(r node.LoadReport) {
+		queue <- submit.Phase{InFlight: p.InFlight, PayloadBytes: p.Bytes, Warmup: p.Warmup, Duration: p.Duration, Commands: p.Commands, Done: func(r submit.LoadReport) {
 			_ = results.Encode(resultOf(load.NewResult(r.Elapsed, r.Latency, r.All)))
 		}}
 	}
 	close(queue)
-	return &node.Load{Phases: queue, Payload: newPool().next, Seed: rand.Uint64()}, nil
+	return &submit.Load{Phases: queue, Payload: newPool().next, Seed: rand.Uint64()}, nil
 }
 
 // resultOf converts the measurement of a phase that has just ended.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	coreclient "paxos/client"
-	"paxos/internal/node"
+	"paxos/internal/node/messages"
 	"paxos/protocol"
 )
 
@@ -34,7 +34,7 @@ func (c *rolesClient) begin() {
 	w := c.l.w
 	c.life++
 	nonce := drawNonce(c.rng)
-	sizes, err := node.SizesFor(w.plan.datagram, w.plan.acceptors)
+	sizes, err := messages.SizesFor(w.plan.datagram, w.plan.acceptors)
 	if err != nil {
 		panic(fmt.Sprintf("sim: the plan has datagrams of %d bytes: %v", w.plan.datagram, err))
 	}

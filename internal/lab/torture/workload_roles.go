@@ -20,7 +20,7 @@ import (
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 	"paxos/internal/sys/config"
 )
 
@@ -326,7 +326,7 @@ const maxUnsent = 10_000
 
 // openSession starts a client. network is nil on the loopback interface.
 func openSession(name string, c config.Config, network *servers.Network) (_ *session, err error) {
-	var o node.ClientOptions
+	var o submit.Options
 	if network == nil {
 		o, err = cluster.Client(c)
 	} else {
@@ -352,7 +352,7 @@ func openSession(name string, c config.Config, network *servers.Network) (_ *ses
 	}
 	go func() {
 		defer close(s.over)
-		_, s.err = node.RunClient(ctx, o)
+		_, s.err = submit.Run(ctx, o)
 		if s.err == nil {
 			s.err = errors.New("the client ended by itself")
 		}

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/node/yield"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -212,7 +212,7 @@ func (c *Committer) last() *group {
 // or when the Committer was closed and everything is durable.
 func (c *Committer) Run() {
 	var g *group
-	var periodic yield.Periodic
+	var periodic system.Yielder
 	for c.swap(&g) {
 		if err := c.commit(g); err != nil {
 			c.failed(err) // no retry: a second sync may succeed although the data is lost (rule 9)

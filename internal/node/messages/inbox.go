@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/node/yield"
+	"paxos/internal/sys/system"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -38,7 +38,7 @@ type Inbox struct {
 	datagrams []transport.Datagram
 	envelopes []Envelope
 	drops     drops
-	periodic  yield.Periodic
+	periodic  system.Yielder
 	acceptors []protocol.NodeID // that were heard, at most MaxAcceptors
 
 	diagnosed, silenceLogged, quorumLogged bool // each warning is logged once

@@ -5,6 +5,7 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 )
 
 // metric is a metric derived from node.Figures: one line in
@@ -46,7 +47,7 @@ func conditionGauge(name, help string) metric {
 }
 
 // linkGauge returns a gauge with the label "peer".
-func linkGauge(name, help string, of func(node.Link) float64) metric {
+func linkGauge(name, help string, of func(meter.Link) float64) metric {
 	return metric{name, prometheus.NewDesc(name, help, []string{"peer"}, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {
 		for _, link := range f.Links {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, of(link), link.ID.String())
@@ -55,15 +56,15 @@ func linkGauge(name, help string, of func(node.Link) float64) metric {
 }
 
 // seconds returns a histogram that counts nanoseconds and exports seconds.
-func seconds(name, help string, of func(*node.Histograms) stats.Counts) metric {
+func seconds(name, help string, of func(*meter.Histograms) stats.Counts) metric {
 	return distribution(name, help, 1e9, of)
 }
 
-func sizes(name, help string, of func(*node.Histograms) stats.Counts) metric {
+func sizes(name, help string, of func(*meter.Histograms) stats.Counts) metric {
 	return distribution(name, help, 1, of)
 }
 
-func distribution(name, help string, unit float64, of func(*node.Histograms) stats.Counts) metric {
+func distribution(name, help string, unit float64, of func(*meter.Histograms) stats.Counts) metric {
 	return metric{name, prometheus.NewDesc(name, help, nil, nil), func(d *prometheus.Desc, f *node.Figures, out chan<- prometheus.Metric) {
 		c := of(&f.Histograms)
 		buckets := make(map[float64]uint64, len(c.Bounds))

@@ -5,6 +5,7 @@ import (
 
 	"paxos/internal/base/stats"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
 
@@ -83,7 +84,7 @@ var storing = []metric{
 	gauge("paxos_members", "Servers or acceptors of the cluster, including those that do not vote.", func(f *node.Figures) float64 { return float64(len(f.Members)) }),
 	gauge("paxos_voters", "Members that vote, including a witness.", voters),
 	gauge("paxos_disk_full", "1 while commands are refused because no majority of the voters runs and has disk space.", func(f *node.Figures) float64 { return boolValue(f.Full) }),
-	sizes("paxos_value_commands", "Commands in a decided value.", func(h *node.Histograms) stats.Counts { return h.Commands }),
+	sizes("paxos_value_commands", "Commands in a decided value.", func(h *meter.Histograms) stats.Counts { return h.Commands }),
 	count("paxos_pin_conflicts_total", "Messages that name another store for an acceptor than the known one.", func(f *node.Figures) uint64 { return f.Learner.PinConflicts + ofAcceptor(f).PinConflicts }),
 	count("paxos_ballot_conflicts_total", "Second values for an instance in one ballot; always 0 unless a proposer is broken.", func(f *node.Figures) uint64 { return f.Learner.Conflicts + ofAcceptor(f).Conflicts }),
 }
@@ -103,9 +104,9 @@ var onDisk = []metric{
 	count("paxos_log_records_total", "Records written to the log.", func(f *node.Figures) uint64 { return f.Store.Log.Records }),
 	count("paxos_log_written_bytes_total", "Bytes written to the log.", func(f *node.Figures) uint64 { return f.Store.Log.Bytes }),
 	count("paxos_log_late_segments_total", "Files that a commit had to create itself because none was prepared.", func(f *node.Figures) uint64 { return f.Store.Log.Inline }),
-	seconds("paxos_log_sync_seconds", "Duration of a group commit: its write and its sync.", func(h *node.Histograms) stats.Counts { return h.Syncs }),
-	sizes("paxos_log_commit_records", "Records made durable by one sync.", func(h *node.Histograms) stats.Counts { return h.Records }),
-	sizes("paxos_log_commit_bytes", "Bytes made durable by one sync.", func(h *node.Histograms) stats.Counts { return h.Bytes }),
+	seconds("paxos_log_sync_seconds", "Duration of a group commit: its write and its sync.", func(h *meter.Histograms) stats.Counts { return h.Syncs }),
+	sizes("paxos_log_commit_records", "Records made durable by one sync.", func(h *meter.Histograms) stats.Counts { return h.Records }),
+	sizes("paxos_log_commit_bytes", "Bytes made durable by one sync.", func(h *meter.Histograms) stats.Counts { return h.Bytes }),
 	gauge("paxos_disk_waiting_records", "Records that wait for the disk.", func(f *node.Figures) float64 { return float64(f.DiskRecords) }),
 	gauge("paxos_disk_waiting_messages", "Messages that wait until records are durable.", func(f *node.Figures) float64 { return float64(f.DiskMessages) }),
 	gauge("paxos_disk_free_bytes", "Bytes free on the disk; -1 if unknown.", func(f *node.Figures) float64 { return float64(f.FreeBytes) }),
@@ -117,7 +118,7 @@ var onDisk = []metric{
 	count("paxos_checkpoints_total", "Checkpoints written.", func(f *node.Figures) uint64 { return f.Store.Checkpoints }),
 	gauge("paxos_checkpoint_running", "1 while a checkpoint is written.", func(f *node.Figures) float64 { return boolValue(f.Checkpointing) }),
 	gauge("paxos_checkpoint_pending_bytes", "Bytes of values applied since the last checkpoint began.", func(f *node.Figures) float64 { return float64(f.PendingBytes) }),
-	seconds("paxos_checkpoint_seconds", "Seconds to write a checkpoint, in the background.", func(h *node.Histograms) stats.Counts { return h.Checkpoints }),
+	seconds("paxos_checkpoint_seconds", "Seconds to write a checkpoint, in the background.", func(h *meter.Histograms) stats.Counts { return h.Checkpoints }),
 }
 
 // integrity are the metrics of damage to the store, and of its repair.

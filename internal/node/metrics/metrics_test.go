@@ -12,6 +12,7 @@ import (
 	"paxos/acceptor"
 	"paxos/internal/base/stats"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/transport"
 	"paxos/learner"
 	"paxos/proposer"
@@ -43,7 +44,7 @@ func server() node.Figures {
 			Cluster: 7, Self: node.Member{ID: 2}, Leads: true, Leader: 2, Decided: 12, Applied: 11, Trim: 10,
 			Length: 9, Sessions: 8, Waiting: 7, Full: true, Stale: 3 * time.Second / 2, Uptime: time.Minute, FreeBytes: 1 << 30,
 			Members: []node.Member{{ID: 1, Voter: true}, {ID: 2}}, Drops: map[string]uint64{"foreign": 5},
-			Links:   []node.Link{{ID: 1}},
+			Links:   []meter.Link{{ID: 1}},
 			Store:   storage.Stats{Log: wal.Stats{Syncs: 21, Inline: 22}, SavedBytes: 23, Checkpoints: 24},
 			Network: transport.Stats{SentDatagrams: 31, Overflowed: 32, Unauthentic: 33, Stale: 34},
 		},
@@ -51,8 +52,8 @@ func server() node.Figures {
 		Proposer:   &proposer.Stats{Candidacies: 51, Leaderships: 52, TooLong: 53, Mismatches: 54, RTO: 20 * time.Millisecond},
 		Acceptor:   &acceptor.Stats{Voted: 61, Refused: 62, Conflicts: 63, PinConflicts: 64},
 		Learner:    &learner.Stats{Asked: 71, NonMembers: 72, Conflicts: 73, PinConflicts: 74},
-		CatchUps:   node.CatchUps{Begun: 81, Installed: 82, Running: true, Waiting: 83},
-		Histograms: node.Histograms{Syncs: sync.Counts()},
+		CatchUps:   meter.CatchUps{Begun: 81, Installed: 82, Running: true, Waiting: 83},
+		Histograms: meter.Histograms{Syncs: sync.Counts()},
 	}
 }
 
@@ -97,7 +98,7 @@ func TestAProcessThatStartsReportsOnItself(t *testing.T) {
 // Metric names are unique, and a process with every part reports each metric.
 func TestEveryMetricIsReportedOnce(t *testing.T) {
 	f := server()
-	f.HandsOut, f.Client = true, &node.ClientFigures{}
+	f.HandsOut, f.Client = true, &meter.ClientFigures{}
 	text := page(t, f, true)
 	seen := map[string]bool{}
 	for _, family := range families {

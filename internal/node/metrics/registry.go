@@ -15,7 +15,7 @@ import (
 )
 
 // Source returns the figures of a process, or false while there are none. It
-// must be safe for concurrent use, as those of node.Probe and node.Server are.
+// must be safe for concurrent use, as those of meter.Probe and node.Server are.
 type Source func() (node.Figures, bool)
 
 // NewRegistry returns a registry with the metrics of a process: those of

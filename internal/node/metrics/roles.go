@@ -4,6 +4,7 @@ import (
 	"paxos/acceptor"
 	"paxos/internal/base/stats"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 )
 
 // ofAcceptor returns the statistics of the acceptor, or zeros if there is none.
@@ -43,7 +44,7 @@ var proposing = []metric{
 	count("paxos_leaderships_total", "Elections that this process won.", func(f *node.Figures) uint64 { return f.Proposer.Leaderships }),
 	count("paxos_step_downs_total", "Leaderships of this process that ended.", func(f *node.Figures) uint64 { return f.Proposer.StepDowns }),
 	count("paxos_yields_total", "Leaderships that this process handed over; also counted as step-downs.", func(f *node.Figures) uint64 { return f.Proposer.Transfers }),
-	seconds("paxos_commit_seconds", "Seconds from the proposal of a value until the leader has applied it.", func(h *node.Histograms) stats.Counts { return h.Commits }),
+	seconds("paxos_commit_seconds", "Seconds from the proposal of a value until the leader has applied it.", func(h *meter.Histograms) stats.Counts { return h.Commits }),
 	count("paxos_proposed_values_total", "Values proposed, without no-ops and retransmissions.", func(f *node.Figures) uint64 { return f.Proposer.Values }),
 	count("paxos_proposed_commands_total", "Commands in the values proposed.", func(f *node.Figures) uint64 { return f.Proposer.Commands }),
 	count("paxos_proposed_bytes_total", "Bytes in the values proposed.", func(f *node.Figures) uint64 { return f.Proposer.Bytes }),
@@ -77,9 +78,9 @@ var serving = []metric{
 	count("paxos_comparisons_total", "Positions of the list at which a majority was in the same state as this server.", func(f *node.Figures) uint64 { return f.Compared.Agreed }),
 	count("paxos_replica_differences_total", "States of other servers that differed from this one's at the same position; always 0 unless something is broken.", func(f *node.Figures) uint64 { return f.Compared.Differences }),
 
-	linkGauge("paxos_link_bad", "1 if the peer is not connected, or the round trip is 1 s or more.", func(l node.Link) float64 { return boolValue(l.Bad) }),
-	linkGauge("paxos_link_round_trip_seconds", "Round trip to the peer, including all queues; grows while the peer is silent; 0 if unknown.", func(l node.Link) float64 { return l.RoundTrip.Seconds() }),
-	linkGauge("paxos_link_backlog_bytes", "Bytes queued or in flight to the peer.", func(l node.Link) float64 { return float64(l.Backlog) }),
+	linkGauge("paxos_link_bad", "1 if the peer is not connected, or the round trip is 1 s or more.", func(l meter.Link) float64 { return boolValue(l.Bad) }),
+	linkGauge("paxos_link_round_trip_seconds", "Round trip to the peer, including all queues; grows while the peer is silent; 0 if unknown.", func(l meter.Link) float64 { return l.RoundTrip.Seconds() }),
+	linkGauge("paxos_link_backlog_bytes", "Bytes queued or in flight to the peer.", func(l meter.Link) float64 { return float64(l.Backlog) }),
 }
 
 // submitting are the metrics of a client.
@@ -90,5 +91,5 @@ var submitting = []metric{
 	gauge("paxos_client_outstanding", "Values not acknowledged yet.", func(f *node.Figures) float64 { return float64(f.Client.Outstanding) }),
 	gauge("paxos_client_session_open", "1 while there is a session that awaits no renewal.", func(f *node.Figures) float64 { return boolValue(f.Client.Session) }),
 	gauge("paxos_client_retransmit_timeout_seconds", "Seconds without an answer until values are sent again.", func(f *node.Figures) float64 { return f.Client.RTO.Seconds() }),
-	seconds("paxos_client_acknowledge_seconds", "Seconds from sending a value to its acknowledgement; one value at a time is measured.", func(h *node.Histograms) stats.Counts { return h.Acks }),
+	seconds("paxos_client_acknowledge_seconds", "Seconds from sending a value to its acknowledgement; one value at a time is measured.", func(h *meter.Histograms) stats.Counts { return h.Acks }),
 }

@@ -11,4 +11,9 @@
 //
 // A part that cannot be repaired stays in the queue, and is tried again for as long as the process runs.
 // It is also read again, and so is what the start could not read ([Reread]).
+//
+// A [Scrubber] reads a store in the background, so that damage is found and repaired while other
+// copies are still intact. A pass reads the checkpoint with the log after it, the images, and all chunks.
+//
+// The scrubber only reads: the store reports the damage that it meets (storage.Options.OnDamage).
 package repair

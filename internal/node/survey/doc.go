@@ -1,5 +1,5 @@
 // Package survey finds out which proposer of the multicast roles leads, which acceptors answer, and how
-// far they are. It needs neither a leader nor a majority, and has no clock, socket or goroutine.
+// far they are. It needs neither a leader nor a majority. Only run.go has a clock and a network.
 //
 // It sends only requests that the roles answer for each other, and none that causes a promise or a vote:
 //

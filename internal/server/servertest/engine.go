@@ -9,6 +9,7 @@ import (
 
 	"paxos/acceptor"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/learner"
 	"paxos/list"
 	"paxos/proposer"
@@ -25,7 +26,7 @@ type Engine struct {
 	Members   []node.Member
 	Followers []proposer.Follower // returned by Status
 	Removed   bool                // returned by Status
-	Integrity node.Integrity      // returned by Status
+	Integrity meter.Integrity     // returned by Status
 
 	mu      sync.Mutex
 	state   *list.State

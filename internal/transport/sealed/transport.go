@@ -156,7 +156,7 @@ func (t *Transport) Wake() { t.inner.Wake() }
 func (t *Transport) WakeAt(at time.Time) { t.inner.WakeAt(at) }
 
 // MaxDatagram implements transport.Transport. It returns the limit of the inner transport, which
-// includes the Trailer. node.SizesFor reserves space for a trailer even in clusters without a
+// includes the Trailer. messages.SizesFor reserves space for a trailer even in clusters without a
 // key, so that the maximum size of a command does not depend on the key.
 func (t *Transport) MaxDatagram() int { return t.inner.MaxDatagram() }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/node"
+	"paxos/internal/node/messages"
 	"paxos/internal/transport"
 	"paxos/internal/transport/memory"
 	"paxos/protocol"
@@ -69,7 +69,7 @@ func TestADatagramWithoutRoomForATrailerIsASendFailure(t *testing.T) {
 
 func TestTheNodeLeavesRoomForTheTrailer(t *testing.T) {
 	for _, datagram := range []int{548, 1472, memory.MaxDatagram, 65024} {
-		s, err := node.SizesFor(datagram, 3)
+		s, err := messages.SizesFor(datagram, 3)
 		if err == nil && s.Body+protocol.FrameOverhead+Trailer > datagram {
 			t.Errorf("a body of %d bytes does not fit a datagram of %d with its trailer", s.Body, datagram)
 		}

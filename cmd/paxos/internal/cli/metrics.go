@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
 )
 
@@ -62,11 +62,11 @@ func (m Monitoring) Listen() (*Exporter, error) {
 }
 
 // Serve serves the metrics of the process that gets the returned probe. It returns nil if e is nil.
-func (m Monitoring) Serve(e *Exporter, log hclog.Logger) *node.Probe {
+func (m Monitoring) Serve(e *Exporter, log hclog.Logger) *meter.Probe {
 	if e == nil {
 		return nil
 	}
-	probe := new(node.Probe)
+	probe := new(meter.Probe)
 	source := metrics.Source(probe.Figures)
 	e.Serve(ExporterOptions{
 		Page: metrics.Page(metrics.NewRegistry(source, m.version)), Health: source.Health,

@@ -15,7 +15,10 @@ import (
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
+	"paxos/internal/node/submit"
+	"paxos/internal/node/survey"
 	"paxos/internal/transport/memory"
 	"paxos/protocol"
 )
@@ -54,7 +57,7 @@ func (c *ailingRoles) options(role protocol.Role, member int) node.Options {
 	h := c.hosts[member]
 	return node.Options{
 		Self: protocol.Peer{Role: role, ID: protocol.NodeID(member + 1)}, Quorum: c.quorum, Transport: c.network.Join(role.Joins()...),
-		DataDir: filepath.Join(h.Volume.Dir(), role.String()), Init: true, CheckpointBytes: ailment.CheckpointBytes, Probe: new(node.Probe),
+		DataDir: filepath.Join(h.Volume.Dir(), role.String()), Init: true, CheckpointBytes: ailment.CheckpointBytes, Probe: new(meter.Probe),
 		Log: hclog.New(&hclog.LoggerOptions{Name: fmt.Sprint(role, member+1), Output: h.Log.Before(c.t.Output())}),
 	}
 }
@@ -81,7 +84,7 @@ func (c *ailingRoles) status() *Status {
 	defer cancel()
 	member := c.network.Join(protocol.GroupClients, protocol.GroupProposers)
 	defer member.Close()
-	found, err := node.Survey(ctx, node.Options{Self: c.client(), Quorum: c.quorum, Transport: member, Log: hclog.NewNullLogger()})
+	found, err := survey.Run(ctx, survey.Options{Self: c.client(), Quorum: c.quorum, Transport: member, Log: hclog.NewNullLogger()})
 	ensure.NoError(c.t, err)
 	return newStatus(found, c.quorum.Members())
 }
@@ -90,7 +93,7 @@ func (c *ailingRoles) Leads(member int) bool { return c.status().Leader == proto
 
 func (c *ailingRoles) Append(ctx context.Context, _ int, value string) error {
 	sent := false
-	_, err := node.RunClient(ctx, node.ClientOptions{
+	_, err := submit.Run(ctx, submit.Options{
 		Self: c.client(), Acceptors: len(c.hosts), Transport: c.network.Join(protocol.RoleClient.Joins()...), Log: hclog.NewNullLogger(),
 		Next: func() ([]byte, error) {
 			if sent {

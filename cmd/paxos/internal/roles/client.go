@@ -12,7 +12,8 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/lines"
 	"paxos/internal/lab/bench"
-	"paxos/internal/node"
+	"paxos/internal/node/messages"
+	"paxos/internal/node/submit"
 	"paxos/internal/sys/input"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
@@ -108,7 +109,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 		pause, pauseFrom = cli.Seconds(f.timeout), "--timeout"
 	}
 	status := terminal.NewStatus(cmd.ErrOrStderr())
-	report, err := node.RunClient(cmd.Context(), node.ClientOptions{
+	report, err := submit.Run(cmd.Context(), submit.Options{
 		Self: s.self, Cluster: s.cluster, Acceptors: s.config.Acceptors, Transport: l.transport, Network: l.describe, Log: s.log,
 		Next:      in.next,
 		Sent:      latencies.sent,
@@ -117,7 +118,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 		SubmitFor: cli.Seconds(f.generateSeconds),
 		Window:    window,
 		Probe:     s.flags.monitoring.Serve(page, s.log),
-		Progress:  func(r node.ClientReport) { status.Show("%s", describe(r)) },
+		Progress:  func(r submit.Report) { status.Show("%s", describe(r)) },
 	})
 	status.Clear()
 	if err != nil {
@@ -149,7 +150,7 @@ func windowOf(cmd *cobra.Command) (int, error) {
 // source returns the function that supplies the values. Their maximum size follows from the largest
 // datagram, by the same rule as in the client's core.
 func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), error) {
-	sizes, err := node.SizesFor(datagram, acceptors)
+	sizes, err := messages.SizesFor(datagram, acceptors)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +165,7 @@ func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), e
 }
 
 // finish reports the result as text or in JSON.
-func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport, err error) error {
+func (f *clientFlags) finish(cmd *cobra.Command, s settings, r submit.Report, err error) error {
 	if err != nil {
 		err = cli.LogExit(s.log, cli.ExitFailed, err)
 	}
@@ -179,29 +180,29 @@ func (f *clientFlags) finish(cmd *cobra.Command, s settings, r node.ClientReport
 
 // unfinished adds to err how many values were acknowledged, and how many have an unknown outcome.
 // The network may be the reason for the latter.
-func unfinished(r node.ClientReport, err error, l link) error {
+func unfinished(r submit.Report, err error, l link) error {
 	if open := r.Submitted - r.Acked; open > 0 {
 		return fmt.Errorf("%w; %s, outcome of %d more unknown (%s)", err, acknowledged(r), open, l.describe())
 	}
 	return fmt.Errorf("%w; %s, none pending", err, acknowledged(r))
 }
 
-func acknowledged(r node.ClientReport) string {
+func acknowledged(r submit.Report) string {
 	return fmt.Sprintf("%d %s acknowledged", r.Acked, terminal.Noun(r.Acked, "value", "values"))
 }
 
-func rate(r node.ClientReport) float64 {
+func rate(r submit.Report) float64 {
 	if r.Elapsed <= 0 {
 		return 0
 	}
 	return float64(r.Acked) / r.Elapsed.Seconds()
 }
 
-func describe(r node.ClientReport) string {
+func describe(r submit.Report) string {
 	return fmt.Sprintf("%s in %.2f s (%.0f/s)", acknowledged(r), r.Elapsed.Seconds(), rate(r))
 }
 
-func writeClientReport(w io.Writer, r node.ClientReport) error {
+func writeClientReport(w io.Writer, r submit.Report) error {
 	return json.NewEncoder(w).Encode(struct {
 		Submitted       uint64  `json:"submitted"`
 		Acknowledged    uint64  `json:"acknowledged"`

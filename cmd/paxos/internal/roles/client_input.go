@@ -15,7 +15,7 @@ type watchedInput struct {
 	ended bool   // all have been read
 }
 
-// next is node.ClientOptions.Next.
+// next is submit.Options.Next.
 func (in *watchedInput) next() ([]byte, error) {
 	payload, err := in.source()
 	in.mu.Lock()

@@ -29,7 +29,7 @@ func createLatencyFile(path string) (*latencyFile, error) {
 	return &latencyFile{file: file, out: bufio.NewWriter(file)}, nil
 }
 
-// sent is node.ClientOptions.Sent.
+// sent is submit.Options.Sent.
 func (l *latencyFile) sent(total uint64) {
 	if l == nil {
 		return
@@ -40,7 +40,7 @@ func (l *latencyFile) sent(total uint64) {
 	}
 }
 
-// acked is node.ClientOptions.Acked.
+// acked is submit.Options.Acked.
 func (l *latencyFile) acked(total uint64) {
 	if l == nil {
 		return

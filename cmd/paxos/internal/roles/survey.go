@@ -16,13 +16,17 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/core/health"
 	"paxos/internal/node"
+	"paxos/internal/node/survey"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
 
 // Surveyor queries the roles for 'paxos status'.
-type Surveyor struct{ options node.Options }
+type Surveyor struct {
+	options survey.Options
+	network func() string // describes the way of the queries
+}
 
 // Surveyor joins the network. The caller must call Close.
 func (f *Flags) Surveyor(cmd *cobra.Command) (*Surveyor, error) {
@@ -44,33 +48,33 @@ func (o *Observer) Surveyor() (*Surveyor, error) {
 }
 
 func (s settings) surveyor() (*Surveyor, error) {
-	s.groups = append(s.self.Role.Joins(), protocol.GroupProposers) // see node.Survey
+	s.groups = append(s.self.Role.Joins(), protocol.GroupProposers) // see survey.Options
 	l, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	o := node.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe, Log: s.log}
+	o := survey.Options{Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Log: s.log}
 	if s.config.Peers != nil {
 		for i := range s.config.Peers[protocol.GroupAcceptors] {
 			o.Seeds = append(o.Seeds, protocol.NodeID(i+1))
 		}
 	}
-	return &Surveyor{o}, nil
+	return &Surveyor{options: o, network: l.describe}, nil
 }
 
 // Close leaves the network.
 func (s *Surveyor) Close() error { return s.options.Transport.Close() }
 
-// Sizes returns the function of node.SurveySizes.
+// Sizes returns the function of survey.Sizes.
 func (s *Surveyor) Sizes() func(ctx context.Context, indexes []uint64) ([]float64, error) {
-	return node.SurveySizes(s.options)
+	return survey.Sizes(s.options)
 }
 
 // Status returns what the roles report within the timeout.
 func (s *Surveyor) Status(ctx context.Context, timeout time.Duration) (*Status, error) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	found, err := node.Survey(limited, s.options)
+	found, err := survey.Run(limited, s.options)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +82,7 @@ func (s *Surveyor) Status(ctx context.Context, timeout time.Duration) (*Status, 
 		return nil, ctx.Err()
 	}
 	status := newStatus(found, slices.Concat(s.options.Quorum.Members(), s.options.Seeds))
-	status.network = s.options.Network()
+	status.network = s.network()
 	return status, nil
 }
 
@@ -121,7 +125,7 @@ const (
 
 // newStatus lists the members and all acceptors that answer. If
 // the members are unknown, the configured acceptors take their place.
-func newStatus(found node.Status, configured []protocol.NodeID) *Status {
+func newStatus(found survey.Result, configured []protocol.NodeID) *Status {
 	roles := map[protocol.NodeID]string{}
 	others := roleNonMember
 	if found.Members == nil {

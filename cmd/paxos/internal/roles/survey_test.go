@@ -12,6 +12,8 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
+	"paxos/internal/node/survey"
 	"paxos/internal/transport/memory"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -19,7 +21,7 @@ import (
 
 func TestAStatusExplainsWhatItFound(t *testing.T) {
 	answers := []proposer.Follower{{ID: 1, Applied: 500}, {ID: 2, Applied: 2000}}
-	for want, found := range map[string]node.Status{
+	for want, found := range map[string]survey.Result{
 		`ACCEPTOR  ROLE        ANSWERS  APPLIED  LAG    VERSION
 1         non-member  yes      500      1,500  -
 2         voter       yes      2,000    0      1
@@ -30,7 +32,7 @@ no majority: no answer from 1 of 2 voters; start them`: {
 			Followers:      answers,
 			Members:        []node.Member{{ID: 2, Voter: true}, {ID: 4, Voter: true}},
 			ClusterVersion: 3,
-			Versions:       []node.MemberVersion{{ID: 2, Version: 1, TooOld: true}},
+			Versions:       []meter.MemberVersion{{ID: 2, Version: 1, TooOld: true}},
 		},
 		`3         unknown  no       -        -
 leader: none
@@ -83,8 +85,11 @@ func TestOneQueryFindsAllRolesThatRun(t *testing.T) {
 			t.Helper()
 			time.Sleep(10 * time.Second) // for an election
 			self := protocol.Peer{Role: protocol.RoleClient, ID: 1}
-			s := Surveyor{options(cluster, self, protocol.GroupClients, protocol.GroupProposers)}
-			s.options.Network = func() string { return "in memory" }
+			o := options(cluster, self, protocol.GroupClients, protocol.GroupProposers)
+			s := Surveyor{
+				options: survey.Options{Self: o.Self, Cluster: o.Cluster, Quorum: o.Quorum, Transport: o.Transport, Log: o.Log},
+				network: func() string { return "in memory" },
+			}
 			defer s.Close()
 			status, err := s.Status(t.Context(), 200*time.Millisecond)
 			ok(t, err)
@@ -111,7 +116,7 @@ func TestASickAcceptorUsesUpTheRedundancy(t *testing.T) {
 		"":           "2 of 3; 0 more may fail.\nAcceptor 3: this member reports no condition", // release 0.4
 		"disk_hangs": "2 of 3; 0 more may fail.\nAcceptor 3: the disk hangs",
 	} {
-		s := newStatus(node.Status{
+		s := newStatus(survey.Result{
 			Leader:     1,
 			Followers:  []proposer.Follower{{ID: 1}, {ID: 2}, {ID: 3}},
 			Members:    []node.Member{{ID: 1, Voter: true}, {ID: 2, Voter: true}, {ID: 3, Voter: true}},
@@ -126,7 +131,7 @@ func TestASickAcceptorUsesUpTheRedundancy(t *testing.T) {
 
 // These may be the voters 1 and 2, which are adding 3.
 func TestNoAcceptorMayFailDuringAChange(t *testing.T) {
-	s := newStatus(node.Status{
+	s := newStatus(survey.Result{
 		Leader:    1,
 		Changing:  true,
 		Followers: []proposer.Follower{{ID: 1}, {ID: 2}, {ID: 3}},

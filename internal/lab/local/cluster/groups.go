@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/local/process"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 	"paxos/internal/sys/config"
 	"paxos/internal/transport/multicast"
 	"paxos/protocol"
@@ -35,9 +35,9 @@ func FreeGroups() (groups [protocol.Groups]netip.AddrPort, err error) {
 
 // Client opens a client's transport to the groups of a cluster, and
 // returns the options that run `paxos client` on it in this process.
-func Client(c config.Config) (node.ClientOptions, error) {
+func Client(c config.Config) (submit.Options, error) {
 	t, err := Join(c, protocol.RoleClient)
-	return node.ClientOptions{
+	return submit.Options{
 		Self:    protocol.Peer{Role: protocol.RoleClient, ID: 1}, // distinguished by its session
 		Cluster: c.ClusterID(""), Acceptors: c.Acceptors, Transport: t, Log: hclog.NewNullLogger(),
 	}, err

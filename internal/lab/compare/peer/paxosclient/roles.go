@@ -8,7 +8,7 @@ import (
 	"paxos/internal/lab/bench/load"
 	"paxos/internal/lab/compare/replica"
 	"paxos/internal/lab/local/cluster"
-	"paxos/internal/node"
+	"paxos/internal/node/submit"
 	"paxos/internal/sys/config"
 	"paxos/protocol"
 )
@@ -47,7 +47,7 @@ func (r *roles) Run(ctx context.Context, p load.Phase) (load.Result, error) {
 	ctx, stop := context.WithTimeout(ctx, p.Limit())
 	defer stop()
 	o.Next, o.Acked = w.next, w.acked
-	_, err = node.RunClient(ctx, o)
+	_, err = submit.Run(ctx, o)
 	w.stop()
 	return w.meter.Result(), err
 }

@@ -14,6 +14,8 @@ import (
 	"paxos/internal/lab/compare/replica"
 	"paxos/internal/lab/local/cluster"
 	"paxos/internal/node"
+	"paxos/internal/node/meter"
+	"paxos/internal/node/submit"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -24,9 +26,9 @@ func main() {
 
 // proposer is a proposer with a client in it.
 type proposer struct {
-	probe     node.Probe
+	probe     meter.Probe
 	transport transport.Transport
-	phases    chan node.Phase
+	phases    chan submit.Phase
 	ended     chan struct{}
 }
 
@@ -43,13 +45,13 @@ func openProposer(ctx context.Context, s replica.Spec) (replica.Driver, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &proposer{transport: t, phases: make(chan node.Phase, 1), ended: make(chan struct{})}
+	p := &proposer{transport: t, phases: make(chan submit.Phase, 1), ended: make(chan struct{})}
 	cut := uint64(0)
 	go p.run(ctx, node.Options{
 		Self: protocol.Peer{Role: protocol.RoleProposer, ID: protocol.NodeID(s.ID)}, Cluster: c.ClusterID(""), Quorum: quorum,
 		Transport: t, Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Warn}), DataDir: filepath.Join(s.Dir, "proposer"), Init: true, Probe: &p.probe,
 		PortCheck: c.PortCheck,
-		Load: &node.Load{Phases: p.phases, Seed: rand.Uint64(), Payload: func(n int) []byte {
+		Load: &submit.Load{Phases: p.phases, Seed: rand.Uint64(), Payload: func(n int) []byte {
 			cut++
 			return load.Payload(0, cut, n)
 		}},
@@ -77,9 +79,9 @@ func (p *proposer) Run(ctx context.Context, at load.Phase) (load.Result, error) 
 	}
 	ctx, stop := context.WithTimeoutCause(ctx, at.Limit(), errors.New("not all is acknowledged"))
 	defer stop()
-	done := make(chan node.LoadReport, 1)
+	done := make(chan submit.LoadReport, 1)
 	select {
-	case p.phases <- node.Phase{InFlight: at.InFlight, PayloadBytes: at.Bytes, Warmup: at.Warmup, Duration: at.Duration, Done: func(r node.LoadReport) { done <- r }}:
+	case p.phases <- submit.Phase{InFlight: at.InFlight, PayloadBytes: at.Bytes, Warmup: at.Warmup, Duration: at.Duration, Done: func(r submit.LoadReport) { done <- r }}:
 		p.transport.Wake()
 	case <-ctx.Done():
 		return load.Result{}, context.Cause(ctx)

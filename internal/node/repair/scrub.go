@@ -1,4 +1,4 @@
-package scrub
+package repair
 
 import (
 	"sync/atomic"
@@ -10,8 +10,8 @@ import (
 	"paxos/vfs"
 )
 
-// Config configures a Scrubber.
-type Config struct {
+// ScrubConfig configures a Scrubber.
+type ScrubConfig struct {
 	Store *storage.Store
 	Log   hclog.Logger
 	// Interval is the pause between two passes.
@@ -26,7 +26,7 @@ type Config struct {
 
 // Scrubber reads a store, step by step. Only Hurry and Progress may be called concurrently.
 type Scrubber struct {
-	cfg       Config
+	cfg       ScrubConfig
 	progress  storage.Scrub
 	saved     storage.Scrub
 	savedAt   time.Time
@@ -62,8 +62,8 @@ const (
 	readersGoneAfter = 5 * time.Minute
 )
 
-// New returns a Scrubber that continues where the store's last one stopped.
-func New(cfg Config) *Scrubber {
+// NewScrubber returns a Scrubber that continues where the store's last one stopped.
+func NewScrubber(cfg ScrubConfig) *Scrubber {
 	progress := cfg.Store.Notes.Scrub()
 	s := &Scrubber{cfg: cfg, progress: progress, saved: progress, earlierRepairs: progress.Repairs, savedAt: cfg.Now(), hurry: make(chan struct{}, 1)}
 	s.ended.Store(progress.Ended)

@@ -1,10 +1,12 @@
-package node
+package meter
 
 import (
 	"time"
 
 	"paxos/acceptor"
 	"paxos/internal/base/stats"
+	"paxos/internal/core/health"
+	"paxos/internal/node/compare"
 	"paxos/learner"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -48,7 +50,7 @@ type Figures struct {
 	DroppedLogLines uint64
 
 	CatchUps   CatchUps
-	Compared   Comparison
+	Compared   compare.Stats
 	HandsOut   bool   // Options.Entries is set
 	HandedOut  uint64 // entries passed on, including those before Options.From
 	Histograms Histograms
@@ -80,4 +82,27 @@ type Histograms struct {
 	Commands    stats.Counts // per value
 	Checkpoints stats.Counts
 	Acks        stats.Counts // of a client: from offering to acknowledging a value; sampled
+}
+
+// Judge returns the Condition of the process if its list may be maxStale old, and the age that
+// is then allowed with the delay of the cluster's links. For Status.Condition, maxStale is 5 s.
+func (f *Figures) Judge(maxStale time.Duration) (c health.Condition, allowed time.Duration) {
+	v := health.Vitals{
+		Unanswered:  f.Unanswered,
+		Found:       f.Condition,
+		Removed:     f.Removed,
+		Recovering:  f.Integrity.Recovering,
+		Space:       health.Space{Low: f.Low, Full: f.Full},
+		Leaderless:  f.Leader == 0 && f.Role != protocol.RoleClient, // a client follows none
+		LeaderHeard: f.LeaderHeard,
+		Stale:       f.Stale,
+		MaxStale:    maxStale,
+		Quorum:      f.QuorumRoundTrip,
+	}
+	for _, link := range f.Links {
+		if link.ID == f.Leader && link.Bad {
+			v.SlowLink = link.RoundTrip
+		}
+	}
+	return v.Condition(), v.StaleLimit()
 }

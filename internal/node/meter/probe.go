@@ -1,4 +1,4 @@
-package node
+package meter
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ type Probe struct {
 type probeTarget struct {
 	wake    func()
 	addLive func(*Figures) // adds the figures that do not need the loop
-	loop    inquiry[datedFigures]
+	loop    Inquiry[datedFigures]
 	ended   chan struct{}
 
 	began     time.Time
@@ -49,7 +49,7 @@ func (p *Probe) Figures() (Figures, bool) {
 	if s == nil {
 		return Figures{}, false
 	}
-	last, unanswered := s.loop.get(cmp.Or(p.timeout, probeTimeout), s.ended, func() {
+	last, unanswered := s.loop.Get(cmp.Or(p.timeout, probeTimeout), s.ended, func() {
 		p.asked.Store(true)
 		s.wake()
 	})
@@ -100,49 +100,49 @@ func copyOf[T any](p *T) *T {
 	return new(*p)
 }
 
-// attach connects the Probe to a process with the given first figures.
-func (p *Probe) attach(wake func(), aside func(*Figures), first Figures) {
+// Attach connects the Probe to a process with the given first figures.
+func (p *Probe) Attach(wake func(), aside func(*Figures), first Figures) {
 	s := &probeTarget{wake: wake, addLive: aside, began: time.Now(), ended: make(chan struct{})}
-	s.loop.answer(datedFigures{first, s.began})
+	s.loop.Answer(datedFigures{first, s.began})
 	p.target.Store(s)
 }
 
-// wanted reports whether there was a request since the last report. The loop calls it in each turn.
-func (p *Probe) wanted() bool { return p != nil && p.asked.Load() }
+// Wanted reports whether there was a request since the last report. The loop calls it in each turn.
+func (p *Probe) Wanted() bool { return p != nil && p.asked.Load() }
 
-// report answers a request.
-func (p *Probe) report(f Figures) {
+// Report answers a request.
+func (p *Probe) Report(f Figures) {
 	p.asked.Store(false)
-	p.target.Load().loop.answer(datedFigures{f, time.Now()})
+	p.target.Load().loop.Answer(datedFigures{f, time.Now()})
 }
 
-// beginTurn and endTurn enclose the time in which the loop cannot answer.
-func (p *Probe) beginTurn() {
+// BeginTurn and EndTurn enclose the time in which the loop cannot answer.
+func (p *Probe) BeginTurn() {
 	if p != nil {
 		s := p.target.Load()
 		s.turnAt.Store(max(int64(time.Since(s.began)), 1))
 	}
 }
 
-func (p *Probe) endTurn() {
+func (p *Probe) EndTurn() {
 	if p != nil {
 		p.target.Load().turnAt.Store(0)
 	}
 }
 
-// waitReportEvery is the interval between two calls of waitsForDisk.
-const waitReportEvery = time.Second
+// WaitReportEvery is the interval between two calls of WaitsForDisk.
+const WaitReportEvery = time.Second
 
-// waitsForDisk reports that the running turn waits for a disk that has not stalled.
-func (p *Probe) waitsForDisk() {
+// WaitsForDisk reports that the running turn waits for a disk that has not stalled.
+func (p *Probe) WaitsForDisk() {
 	if p != nil {
 		s := p.target.Load()
-		s.busyUntil.Store(int64(time.Since(s.began) + 3*waitReportEvery)) // the next report may be late
+		s.busyUntil.Store(int64(time.Since(s.began) + 3*WaitReportEvery)) // the next report may be late
 	}
 }
 
-// detach marks the process as ended.
-func (p *Probe) detach() {
+// Detach marks the process as ended.
+func (p *Probe) Detach() {
 	if p != nil {
 		close(p.target.Load().ended)
 	}

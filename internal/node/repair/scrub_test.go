@@ -1,4 +1,4 @@
-package scrub
+package repair
 
 import (
 	"slices"
@@ -54,7 +54,7 @@ func (s *testStore) damage(b kv.Bucket, key []byte) {
 // scrubber returns a scrubber for which each step takes the given time.
 func (s *testStore) scrubber(step time.Duration) *Scrubber {
 	now := func() time.Time { s.now = s.now.Add(step); return s.now }
-	return New(Config{Store: s.Store, Log: hclog.NewNullLogger(), Now: now, Repairs: func() uint64 { return 0 }, HasSpace: func() bool { return !s.full }})
+	return NewScrubber(ScrubConfig{Store: s.Store, Log: hclog.NewNullLogger(), Now: now, Repairs: func() uint64 { return 0 }, HasSpace: func() bool { return !s.full }})
 }
 
 func step(t *testing.T, s *Scrubber) time.Duration {

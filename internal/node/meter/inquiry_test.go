@@ -1,4 +1,4 @@
-package node
+package meter
 
 import (
 	"sync"
@@ -12,13 +12,13 @@ import (
 
 func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var q inquiry[string]
+		var q Inquiry[string]
 		var asked atomic.Int64
 		var callers sync.WaitGroup
-		q.answer("old")
+		q.Answer("old")
 		for range 10 {
 			callers.Go(func() {
-				if got, unanswered := q.get(time.Second, nil, func() { asked.Add(1) }); got != "old" || unanswered != time.Second {
+				if got, unanswered := q.Get(time.Second, nil, func() { asked.Add(1) }); got != "old" || unanswered != time.Second {
 					t.Errorf("%q after %v", got, unanswered)
 				}
 			})
@@ -31,8 +31,8 @@ func TestCallersShareAQuestionThatGetsNoAnswer(t *testing.T) {
 
 func TestACallerAfterTheDeadlineGetsThePreviousAnswerAtOnce(t *testing.T) {
 	ensure.NoExpiredTimer(t, func(t *testing.T) {
-		q := inquiry[string]{last: "old", askedAt: time.Now().Add(-time.Minute), answered: make(chan struct{})}
-		if got, unanswered := q.get(time.Second, nil, nil); got != "old" || unanswered != time.Minute {
+		q := Inquiry[string]{last: "old", askedAt: time.Now().Add(-time.Minute), answered: make(chan struct{})}
+		if got, unanswered := q.Get(time.Second, nil, nil); got != "old" || unanswered != time.Minute {
 			t.Errorf("%q after %v", got, unanswered)
 		}
 	})

@@ -1,11 +1,9 @@
-package node
+package meter
 
 import (
 	"sync/atomic"
 	"testing"
 	"time"
-
-	"paxos/protocol"
 )
 
 // looped is an event loop that answers a probe only when turn is called.
@@ -17,8 +15,8 @@ type looped struct {
 }
 
 func newLooped() *looped {
-	l := &looped{turns: make(chan struct{}, 100), probe: Probe{timeout: testTimeout}}
-	l.probe.attach(func() { l.turns <- struct{}{} }, func(f *Figures) { f.FreeBytes = l.aside.Add(1) }, Figures{})
+	l := &looped{turns: make(chan struct{}, 100), probe: Probe{timeout: time.Minute}}
+	l.probe.Attach(func() { l.turns <- struct{}{} }, func(f *Figures) { f.FreeBytes = l.aside.Add(1) }, Figures{})
 	return l
 }
 
@@ -26,8 +24,8 @@ func newLooped() *looped {
 func (l *looped) turn() {
 	<-l.turns
 	l.applied++
-	if l.probe.wanted() {
-		l.probe.report(Figures{Status: Status{Length: l.applied}})
+	if l.probe.Wanted() {
+		l.probe.Report(Figures{Status: Status{Length: l.applied}})
 	}
 }
 
@@ -43,7 +41,7 @@ func TestAProbeReportsWhatTheLoopHasNow(t *testing.T) {
 			t.Errorf("look %d: %v, %+v", n, known, f)
 		}
 	}
-	if l.probe.wanted() {
+	if l.probe.Wanted() {
 		t.Error("the probe still wants figures")
 	}
 }
@@ -53,10 +51,10 @@ func TestBeforeTheStartNothingIsKnown(t *testing.T) {
 		t.Error("figures of no process")
 	}
 	var nobody *Probe
-	if nobody.wanted() {
+	if nobody.Wanted() {
 		t.Error("a nil probe wants figures")
 	}
-	nobody.detach()
+	nobody.Detach()
 }
 
 // A loop that hangs, for example because of its disk, must still be observable.
@@ -68,7 +66,7 @@ func TestALoopThatHangsIsNoticed(t *testing.T) {
 		t.Fatalf("%v, %+v; the loop did not answer", known, f)
 	}
 	l.turn() // a late answer, which the next call uses
-	l.probe.timeout = testTimeout
+	l.probe.timeout = time.Minute
 	done := make(chan struct{})
 	go func() { defer close(done); l.turn() }()
 	if f, _ := l.probe.Figures(); f.Unanswered != 0 || f.Length != 2 || f.FreeBytes != 2 {
@@ -79,26 +77,10 @@ func TestALoopThatHangsIsNoticed(t *testing.T) {
 
 func TestAProcessThatHasEndedIsAskedNoMore(t *testing.T) {
 	l := newLooped()
-	l.probe.detach()
+	l.probe.Detach()
 	began := time.Now()
 	f, known := l.probe.Figures()
 	if !known || f.Unanswered != 0 {
 		t.Errorf("%v, %+v, after %v", known, f, time.Since(began))
-	}
-}
-
-func TestAClientReportsOnItsValues(t *testing.T) {
-	c := newTestCluster(t, 3)
-	c.startAll(3, 1, 0)
-	values := numbered("value", 300)
-	probe := new(Probe)
-	c.probe = probe
-	c.submit(1, values)
-	f, known := probe.Figures() // the last figures of a process that has stopped
-	if !known || f.Role != protocol.RoleClient || f.Client == nil || f.Proposer != nil || f.Learner != nil {
-		t.Fatalf("%v: %+v", known, f)
-	}
-	if f.Histograms.Acks.Count == 0 || f.Histograms.Acks.Sum == 0 || f.Network.SentDatagrams == 0 {
-		t.Errorf("%+v, %+v", f.Histograms.Acks, f.Network)
 	}
 }

@@ -1,4 +1,4 @@
-package yield
+package system
 
 import (
 	"testing"
@@ -8,8 +8,8 @@ import (
 
 func TestOnlyABusyGoroutineYieldsAndOnlyOncePerInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for pause, want := range map[time.Duration]int{interval / 4: 25, interval: 100, idle: 0} {
-			p, yields := Periodic{last: time.Now()}, 0
+		for pause, want := range map[time.Duration]int{yieldInterval / 4: 25, yieldInterval: 100, yieldIdle: 0} {
+			p, yields := Yielder{last: time.Now()}, 0
 			for range 100 {
 				time.Sleep(pause)
 				p.yieldWith(func() { yields++ })

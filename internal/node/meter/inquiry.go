@@ -1,22 +1,22 @@
-package node
+package meter
 
 import (
 	"sync"
 	"time"
 )
 
-// inquiry asks a source that may hang. Concurrent callers share one question
+// Inquiry asks a source that may hang. Concurrent callers share one question
 // and its deadline, so none waits for another, and questions do not pile up.
-type inquiry[T any] struct {
+type Inquiry[T any] struct {
 	mu       sync.Mutex
 	last     T
 	askedAt  time.Time
 	answered chan struct{} // closed at the answer; nil: no question is open
 }
 
-// get calls ask, which must not block, unless a question is open. It returns the answer. If
+// Get calls ask, which must not block, unless a question is open. It returns the answer. If
 // there is none in time, it returns the previous one, and for how long the question has been open.
-func (q *inquiry[T]) get(patience time.Duration, ended <-chan struct{}, ask func()) (_ T, unanswered time.Duration) {
+func (q *Inquiry[T]) Get(patience time.Duration, ended <-chan struct{}, ask func()) (_ T, unanswered time.Duration) {
 	q.mu.Lock()
 	first := q.answered == nil
 	if first {
@@ -46,8 +46,8 @@ func (q *inquiry[T]) get(patience time.Duration, ended <-chan struct{}, ask func
 	return q.last, unanswered
 }
 
-// answer ends the open question, if there is one.
-func (q *inquiry[T]) answer(value T) {
+// Answer ends the open question, if there is one.
+func (q *Inquiry[T]) Answer(value T) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.last = value

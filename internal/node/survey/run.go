@@ -1,4 +1,4 @@
-package node
+package survey
 
 import (
 	"cmp"
@@ -6,51 +6,67 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
+	"paxos/internal/core/health"
 	"paxos/internal/node/messages"
-	"paxos/internal/node/survey"
+	"paxos/internal/node/meter"
 	"paxos/internal/transport"
+	"paxos/list"
 	"paxos/protocol"
 )
 
-// Survey asks the multicast roles for their state. It needs neither a leader nor a majority. It returns when
-// the leader and all members have answered, or else when ctx is done, which is not an error. It sets these fields:
+// Options configure Run and Sizes.
+type Options struct {
+	Self    protocol.Peer // a client with an id that no other survey has
+	Cluster protocol.ClusterID
+	Quorum  protocol.Quorum   // the initial acceptors
+	Seeds   []protocol.NodeID // further acceptors to ask
+	Log     hclog.Logger
+	// Transport is not closed. With multicast, it must have joined the groups of both clients and proposers:
+	// acceptors that have replaced the initial ones are found by their messages to the proposers.
+	Transport transport.Transport
+}
+
+// Result is the state of the roles. Only these fields of its Status are set:
 //
 //   - Leader: the proposer that a majority has confirmed, or 0;
 //   - Full: as the leader reports it;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
-//   - Conditions: of these acceptors;
-//   - Members and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time;
+//   - Members, Epoch and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time;
 //   - ClusterVersion, and Versions of the members that have answered.
-//
-// It uses the options Cluster, Quorum, Log, Seeds (further acceptors to ask), Self (a client with an id that no other
-// survey has) and Transport, which it does not close. With multicast, the transport must have joined the groups of
-// both clients and proposers: acceptors that have replaced the initial ones are found by their messages to the proposers.
-func Survey(ctx context.Context, o Options) (Status, error) {
-	if err := discardReceived(ctx, o.Transport); err != nil {
-		return Status{}, err
-	}
-	l := newSurveyLoop(o)
-	s := survey.New(l.config)
-	if err := l.run(ctx, s); err != nil {
-		return Status{}, err
-	}
-	l.in.Diagnose(o.Log)
-	status := Status{Leader: s.Leader(), Full: s.Full(), Followers: s.Answers(), Conditions: s.Conditions()}
-	if members, known := s.Members(); known {
-		status.Members = toMembers(&members)
-		status.Changing = members.Changing()
-		status.setVersions(s.Versions())
-	}
-	return status, s.Err()
+type Result struct {
+	meter.Status
+	Conditions map[protocol.NodeID]health.Condition // of the acceptors that have answered
 }
 
-// SurveySizes returns a function that asks an acceptor of the multicast roles for the sizes of the values
+// Run asks the multicast roles for their state. It returns when the leader and
+// all members have answered, or else when ctx is done, which is not an error.
+func Run(ctx context.Context, o Options) (Result, error) {
+	if err := discardReceived(ctx, o.Transport); err != nil {
+		return Result{}, err
+	}
+	l := newLoop(o)
+	s := New(l.config)
+	if err := l.run(ctx, s); err != nil {
+		return Result{}, err
+	}
+	l.in.Diagnose(o.Log)
+	status := meter.Status{Leader: s.Leader(), Full: s.Full(), Followers: s.Answers()}
+	if members, known := s.Members(); known {
+		status.SetMembers(&members)
+		status.SetVersions(s.Versions())
+	}
+	return Result{Status: status, Conditions: s.Conditions()}, s.Err()
+}
+
+// Sizes returns a function that asks an acceptor of the multicast roles for the sizes of the values
 // at some indexes, in bytes as a retention policy counts them. A value in a stored chunk gets the mean size
 // of that chunk's values, and a trimmed one 0. The list is that at the first call, and the function waits for
-// a later index until ctx ends. It is not safe for concurrent use. The options are those of Survey.
-func SurveySizes(o Options) func(ctx context.Context, indexes []uint64) ([]float64, error) {
-	l := newSurveyLoop(o)
-	s := survey.NewSizer(l.config)
+// a later index until ctx ends. It is not safe for concurrent use.
+func Sizes(o Options) func(ctx context.Context, indexes []uint64) ([]float64, error) {
+	l := newLoop(o)
+	s := NewSizer(l.config)
 	return func(ctx context.Context, indexes []uint64) ([]float64, error) {
 		s.Want(indexes)
 		if err := l.run(ctx, s); err != nil {
@@ -63,7 +79,7 @@ func SurveySizes(o Options) func(ctx context.Context, indexes []uint64) ([]float
 	}
 }
 
-// surveyor is a survey.Survey or a survey.Sizer.
+// surveyor is a Survey or a Sizer.
 type surveyor interface {
 	Step(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output)
 	Tick(now protocol.Time, out *protocol.Output) (next protocol.Time)
@@ -71,21 +87,25 @@ type surveyor interface {
 	Err() error
 }
 
-// surveyLoop connects a surveyor to the network and the clock.
-type surveyLoop struct {
-	config survey.Config
+// loop connects a surveyor to the network and the clock.
+type loop struct {
+	config Config
 	began  time.Time
 	in     *messages.Inbox
 	out    messages.Outbox
 }
 
-func newSurveyLoop(o Options) *surveyLoop {
+func newLoop(o Options) *loop {
 	began := time.Now()
-	return &surveyLoop{
-		config: survey.Config{
+	var first []protocol.Member
+	for _, id := range o.Quorum.Members() {
+		first = append(first, protocol.Member{ID: id})
+	}
+	return &loop{
+		config: Config{
 			Self:   o.Self,
 			Quorum: o.Quorum,
-			First:  firstMembers(o),
+			First:  list.FirstMembers(first),
 			Seeds:  o.Seeds,
 			ReadID: uint64(began.UnixNano()),
 			Window: min(o.Transport.Window(), maxSurveyWindow),
@@ -97,7 +117,7 @@ func newSurveyLoop(o Options) *surveyLoop {
 }
 
 // run returns when s is complete or has failed, or ctx is done. Its errors are those of the network.
-func (l *surveyLoop) run(ctx context.Context, s surveyor) error {
+func (l *loop) run(ctx context.Context, s surveyor) error {
 	t := l.out.Transport
 	defer context.AfterFunc(ctx, t.Wake)()
 	t.Wake() // the first turn has nothing to wait for

@@ -1,11 +1,13 @@
-package node
+package submit
 
 import (
 	"cmp"
 	"context"
+	cryptorand "crypto/rand"
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -14,28 +16,29 @@ import (
 	"paxos/internal/base/stats"
 	"paxos/internal/node/messages"
 	"paxos/internal/node/meter"
+	"paxos/internal/node/space"
 	"paxos/internal/sys/logger"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
 
-// RunClient submits payloads until there are no more and all are acknowledged.
+// Run submits payloads until there are no more and all are acknowledged.
 // It returns an error if ctx is cancelled, a payload is too long, or the session
 // expired. The report then contains the number of payloads acknowledged before.
-func RunClient(ctx context.Context, o ClientOptions) (ClientReport, error) {
+func Run(ctx context.Context, o Options) (Report, error) {
 	var logOwner logger.Owner
 	o.Log, logOwner = logger.Queued(o.Log)
 	defer logOwner.Close()
 	r, err := openClient(o)
 	if err != nil {
-		return ClientReport{}, err
+		return Report{}, err
 	}
 	defer r.source.stop()
 	defer o.Transport.Close()
 	go r.source.run()
 	if o.Probe != nil {
-		o.Probe.attach(o.Transport.Wake, r.addLive, r.figures(r.now()))
-		defer o.Probe.detach()
+		o.Probe.Attach(o.Transport.Wake, r.addLive, r.figures(r.now()))
+		defer o.Probe.Detach()
 	}
 	err = r.loop(ctx)
 	return r.report(), err
@@ -43,7 +46,7 @@ func RunClient(ctx context.Context, o ClientOptions) (ClientReport, error) {
 
 // clientRunner is the event loop of a client.
 type clientRunner struct {
-	ClientOptions
+	Options
 	began  time.Time
 	core   *client.Client
 	in     *messages.Inbox
@@ -67,21 +70,22 @@ type clientRunner struct {
 	acks               ackTimer
 }
 
-func openClient(o ClientOptions) (*clientRunner, error) {
-	sizes, err := SizesFor(o.Transport.MaxDatagram(), o.Acceptors)
+func openClient(o Options) (*clientRunner, error) {
+	sizes, err := messages.SizesFor(o.Transport.MaxDatagram(), o.Acceptors)
 	if err != nil {
 		return nil, err
 	}
-	real := environment{}.withDefaults()
-	core := client.New(client.Config{Nonce: real.nonce(), Seed: real.random(), SubmitBytes: sizes.Submit, Window: o.Window})
+	var nonce protocol.Nonce
+	cryptorand.Read(nonce[:]) // never fails
+	core := client.New(client.Config{Nonce: nonce, Seed: rand.Uint64(), SubmitBytes: sizes.Submit, Window: o.Window})
 	self := protocol.Sender{Peer: o.Self}
 	in := messages.NewInbox(o.Transport, o.Cluster, o.Self)
 	in.Network = o.Network
 	return &clientRunner{
-		ClientOptions: o, began: time.Now(), core: core, source: newSource(o.Next, o.Pause, o.Transport.Wake),
+		Options: o, began: time.Now(), core: core, source: newSource(o.Next, o.Pause, o.Transport.Wake),
 		in:         in,
 		out:        messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self},
-		diagnoseAt: protocol.Time(statusEvery), acks: newAckTimer(),
+		diagnoseAt: protocol.Time(diagnoseEvery), acks: newAckTimer(),
 	}, nil
 }
 
@@ -144,8 +148,8 @@ func (r *clientRunner) turn() (done bool, err error) {
 	}
 	r.diagnose(now)
 	r.acks.observe(now, r.sent, uint64(r.core.Acked()))
-	if r.Probe.wanted() {
-		r.Probe.report(r.figures(now))
+	if r.Probe.Wanted() {
+		r.Probe.Report(r.figures(now))
 	}
 	if r.end != nil && r.waiting == 0 && r.core.Outstanding() == 0 {
 		if !errors.Is(r.end, io.EOF) {
@@ -214,6 +218,9 @@ const (
 	jumboDatagram    = 16 << 10
 )
 
+// diagnoseEvery is the interval between two checks for missing answers.
+const diagnoseEvery = 5 * time.Second
+
 // diagnose warns, once for each value, if that value waits for a whole interval. Silence is
 // no sign of a network fault here: a cluster without a majority sends nothing to its clients.
 func (r *clientRunner) diagnose(now protocol.Time) {
@@ -225,7 +232,7 @@ func (r *clientRunner) diagnose(now protocol.Time) {
 	if now < r.diagnoseAt {
 		return
 	}
-	r.diagnoseAt = now.Add(statusEvery)
+	r.diagnoseAt = now.Add(diagnoseEvery)
 	r.in.DiagnoseDrops(r.Log)
 	oldest := uint64(r.core.Acked()) + 1
 	if oldest <= r.offeredAtDiagnosis && r.overdue == 0 {
@@ -247,21 +254,21 @@ func (r *clientRunner) warnOfFullDisks() {
 	r.overdue = r.offered // the earlier values may be in flight, and are still decided
 	r.overdueForSpace = true
 	r.Log.Warn("no majority of the acceptors runs and has disk space; waiting",
-		"remedy", freeSpaceRemedy+"; paxos status --config FILE shows which acceptors answer")
+		"remedy", space.Remedy+"; paxos status --config FILE shows which acceptors answer")
 }
 
-func (r *clientRunner) report() ClientReport {
-	return ClientReport{Submitted: r.offered, Acked: uint64(r.core.Acked()), Elapsed: time.Since(r.began)}
+func (r *clientRunner) report() Report {
+	return Report{Submitted: r.offered, Acked: uint64(r.core.Acked()), Elapsed: time.Since(r.began)}
 }
 
-// ClientOptions configure a client process.
-type ClientOptions struct {
+// Options configure a client process.
+type Options struct {
 	Self      protocol.Peer
 	Cluster   protocol.ClusterID
 	Acceptors int // their number determines the size of messages
 	Transport transport.Transport
 	Log       hclog.Logger
-	// Network is like Options.Network.
+	// Network is like node.Options.Network.
 	Network func() string
 	// Next returns the next payload, which need only stay valid until
 	// the next call, and io.EOF after the last one. It may block.
@@ -274,7 +281,7 @@ type ClientOptions struct {
 	// Window limits the unacknowledged commands; 0 means protocol.SessionWindow.
 	Window int
 	// Progress, if not nil, is called periodically from one goroutine.
-	Progress func(ClientReport)
+	Progress func(Report)
 	// Sent, if not nil, is called from the same goroutine just before payloads are
 	// transmitted for the first time. total is their number, with all earlier ones.
 	Sent func(total uint64)
@@ -282,22 +289,22 @@ type ClientOptions struct {
 	// are acknowledged. total is their number; they are always the first ones.
 	Acked func(total uint64)
 	// Probe, if not nil, gives access to the figures of the running process.
-	Probe *Probe
+	Probe *meter.Probe
 }
 
-// ClientReport is the progress of a client.
-type ClientReport struct {
+// Report is the progress of a client.
+type Report struct {
 	Submitted uint64
 	Acked     uint64
 	Elapsed   time.Duration // since the client's start
 }
 
 // figures returns the figures that only the event loop can read.
-func (r *clientRunner) figures(now protocol.Time) Figures {
-	return Figures{
-		Status: Status{Cluster: r.Cluster, Self: Member{ID: r.Self.ID}, Uptime: now.Sub(0), Drops: r.in.Drops()},
+func (r *clientRunner) figures(now protocol.Time) meter.Figures {
+	return meter.Figures{
+		Status: meter.Status{Cluster: r.Cluster, Self: meter.Member{ID: r.Self.ID}, Uptime: now.Sub(0), Drops: r.in.Drops()},
 		Role:   protocol.RoleClient,
-		Client: &ClientFigures{
+		Client: &meter.ClientFigures{
 			Submitted: r.offered, Acked: uint64(r.core.Acked()), Repeated: r.core.Repeated(),
 			Outstanding: r.core.Outstanding(), Session: r.core.Ready(), RTO: r.core.RTO(),
 		},
@@ -305,7 +312,7 @@ func (r *clientRunner) figures(now protocol.Time) Figures {
 }
 
 // addLive adds the figures that any goroutine can read.
-func (r *clientRunner) addLive(f *Figures) {
+func (r *clientRunner) addLive(f *meter.Figures) {
 	f.DroppedLogLines = logger.Dropped(r.Log)
 	f.Network, f.Histograms.Acks = r.Transport.Stats(), r.acks.took.Counts()
 }

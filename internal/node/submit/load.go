@@ -1,7 +1,6 @@
-package node
+package submit
 
 import (
-	"context"
 	"time"
 
 	"paxos/client"
@@ -11,13 +10,47 @@ import (
 	"paxos/protocol"
 )
 
+// Load is a closed loop of commands from a client inside the proposer's
+// own process. It measures what a program that embeds the engine observes.
+type Load struct {
+	// Phases are run one after the other. The sender of a phase must then
+	// wake the transport. Between two phases the client is idle. When the
+	// channel is closed and all phases are over, the process ends.
+	Phases <-chan Phase
+	// Payload returns the next payload, of n bytes. It is copied immediately.
+	Payload func(n int) []byte
+	Seed    uint64
+}
+
+// Phase keeps InFlight commands of PayloadBytes unacknowledged.
+// The measurement starts after Warmup. It lasts for Duration or,
+// if Commands is not 0, until that many commands are acknowledged.
+type Phase struct {
+	InFlight     int // at most protocol.SessionWindow
+	PayloadBytes int
+	Warmup       time.Duration
+	Duration     time.Duration
+	Commands     uint64
+	// Done is called by the event loop once all commands of the phase are
+	// acknowledged, or loadEndTimeout after its end. It must not block.
+	Done func(LoadReport)
+}
+
+// LoadReport is the result of a phase. Latency is measured from
+// passing a command to the client until its acknowledgement.
+type LoadReport struct {
+	Acked   uint64 // during the measurement, as are Elapsed and Latency
+	Elapsed time.Duration
+	Latency *stats.Histogram
+	All     uint64 // acknowledged in total, including before and after the measurement
+}
+
 // loadEndTimeout limits the wait for a phase's last commands. They are
 // never acknowledged if their session has expired or a majority is lost.
 const loadEndTimeout = 10 * time.Second
 
-// load runs a Load in the event loop.
-type load struct {
-	passive
+// Runner runs a Load in the event loop of a proposer.
+type Runner struct {
 	Load
 	client  *client.Client
 	machine *machine.Machine
@@ -43,25 +76,17 @@ const (
 	loadDraining // waiting for the last acknowledgements
 )
 
-func newLoad(l *Load, c *client.Client, m *machine.Machine) *load {
-	return &load{Load: *l, client: c, machine: m, started: make([]protocol.Time, protocol.SessionWindow)}
+// NewRunner returns a Runner whose client submits to the machine.
+func NewRunner(l *Load, c *client.Client, m *machine.Machine) *Runner {
+	return &Runner{Load: *l, client: c, machine: m, started: make([]protocol.Time, protocol.SessionWindow)}
 }
 
-func (l *load) tick(now protocol.Time) error {
-	l.step(now)
-	return nil
-}
+// Finished reports whether the last phase is over.
+func (l *Runner) Finished() bool { return l.closed }
 
-func (l *load) endTurn(context.Context, protocol.Time) error {
-	if l.closed {
-		return errFinished
-	}
-	return nil
-}
-
-// deadline returns when the client or the phase next needs a
+// Deadline returns when the client or the phase next needs a
 // turn, or 0 if it first needs acknowledgements or a new phase.
-func (l *load) deadline() protocol.Time {
+func (l *Runner) Deadline() protocol.Time {
 	if l.part == loadNone {
 		return 0
 	}
@@ -74,7 +99,7 @@ func (l *load) deadline() protocol.Time {
 
 // partEnd returns when the current part ends, if that depends on the clock.
 // The measurement never starts before the process's first acknowledgement.
-func (l *load) partEnd() (end protocol.Time, timed bool) {
+func (l *Runner) partEnd() (end protocol.Time, timed bool) {
 	switch l.part {
 	case loadWarming:
 		return l.since.Add(l.phase.Warmup), l.acked > 0
@@ -87,7 +112,7 @@ func (l *load) partEnd() (end protocol.Time, timed bool) {
 }
 
 // partOver reports whether the current part has ended.
-func (l *load) partOver(now protocol.Time) bool {
+func (l *Runner) partOver(now protocol.Time) bool {
 	end, timed := l.partEnd()
 	switch {
 	case timed && now >= end:
@@ -98,8 +123,8 @@ func (l *load) partOver(now protocol.Time) bool {
 	return l.part == loadDraining && l.acked == l.offered
 }
 
-// step advances the phase: it offers commands and passes the client's messages to the machine.
-func (l *load) step(now protocol.Time) {
+// Step advances the phase: it offers commands and passes the client's messages to the machine.
+func (l *Runner) Step(now protocol.Time) {
 	if l.closed {
 		return
 	}
@@ -118,7 +143,7 @@ func (l *load) step(now protocol.Time) {
 }
 
 // next starts the next part of the phase, or reports the result after the last part.
-func (l *load) next(now protocol.Time) {
+func (l *Runner) next(now protocol.Time) {
 	switch l.part {
 	case loadCounting:
 		l.report.Elapsed = now.Sub(l.since)
@@ -131,7 +156,7 @@ func (l *load) next(now protocol.Time) {
 }
 
 // take starts the next phase, if there is one.
-func (l *load) take(now protocol.Time) bool {
+func (l *Runner) take(now protocol.Time) bool {
 	select {
 	case p, ok := <-l.Phases:
 		if l.closed = !ok; ok {
@@ -145,7 +170,7 @@ func (l *load) take(now protocol.Time) bool {
 }
 
 // offer offers commands until InFlight are unacknowledged.
-func (l *load) offer(now protocol.Time) {
+func (l *Runner) offer(now protocol.Time) {
 	if l.part == loadDraining {
 		return
 	}
@@ -156,16 +181,16 @@ func (l *load) offer(now protocol.Time) {
 }
 
 // pass passes the client's messages to the machine.
-func (l *load) pass(now protocol.Time) {
+func (l *Runner) pass(now protocol.Time) {
 	for _, s := range l.out.Now {
 		l.machine.Step(now, l.machine.Self, messages.Detach(s.Msg))
 	}
 	l.out.Now = l.out.Now[:0]
 }
 
-// settled passes the machine's messages for clients to this client,
+// Settled passes the machine's messages for clients to this client,
 // and the commands that its window then allows to the machine.
-func (l *load) settled(now protocol.Time) {
+func (l *Runner) Settled(now protocol.Time) {
 	if l.closed {
 		return
 	}
@@ -177,12 +202,12 @@ func (l *load) settled(now protocol.Time) {
 		l.client.Step(now, l.machine.Self, s.Msg, &l.out)
 	}
 	l.count(now)
-	l.step(now)
+	l.Step(now)
 	l.machine.Settle(now)
 }
 
 // count records the latencies of newly acknowledged commands.
-func (l *load) count(now protocol.Time) {
+func (l *Runner) count(now protocol.Time) {
 	for acked := l.client.Acked(); l.acked < acked; {
 		l.acked++
 		l.report.All++
