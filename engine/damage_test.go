@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/storage"
 	"paxos/storage/kv"
 )
@@ -32,17 +33,17 @@ func flipAll(t *testing.T, n *testNode, bucket kv.Bucket) {
 func TestANodeGetsItsStateBackAfterDamage(t *testing.T) {
 	t.Parallel()
 	const count = 4 << 10
-	for _, bucket := range []kv.Bucket{storage.BucketChunks, storage.BucketImages} {
+	for _, bucket := range []kv.Bucket{format.BucketChunks, format.BucketImages} {
 		t.Run(string(bucket), simulated(func(t *testing.T) {
 			nodes := newNodes(t, 3)
-			if bucket == storage.BucketImages {
+			if bucket == format.BucketImages {
 				often(nodes)
 			}
 			startAll(nodes)
 			overwrite(t, nodes[0], count)
 			agree(t, nodes, count)
 			n := nodes[2]
-			if bucket == storage.BucketImages {
+			if bucket == format.BucketImages {
 				dropped(t, n, 1) // so it cannot do without an image
 			}
 			n.stop()

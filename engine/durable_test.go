@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 )
 
 // kept is a machine whose state outlives the engine.
@@ -143,7 +144,7 @@ func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
 		wantRestarted(t, n, n.kept, 2)
 		n.stop()
 
-		flipAll(t, n, storage.BucketImages)
+		flipAll(t, n, format.BucketImages)
 		if err = n.tryStart(); err == nil { // Start does not wait for a repair
 			if n.reader.Look(t.Context(), func() {}) == nil {
 				t.Error("the state can be read")
@@ -151,7 +152,7 @@ func TestARestoredStateNeverGetsTheFirstCommandAgain(t *testing.T) {
 			_ = n.Read(t.Context()) // Stop returns the reason
 			err = n.Stop()
 		}
-		marker := filepath.Join(n.options.Dir, storage.RestoredName)
+		marker := filepath.Join(n.options.Dir, datadir.Restored)
 		if !errors.Is(err, ErrMachine) || !strings.Contains(err.Error(), marker) || n.kept.Count != 10 {
 			t.Fatalf("the state has %d of 10 commands, and the error is %v", n.kept.Count, err)
 		}

@@ -303,7 +303,7 @@ func TestAGroupTakesLargeCommands(t *testing.T) {
 			wantValue(t, nodes[(i+1)%3], command)
 		}
 		for _, p := range nodes[0].Peers() {
-			if nodes[0].transport.LastHeader(p.ID).Get(formatHeader) != format {
+			if nodes[0].transport.LastHeader(p.ID).Get(formatHeader) != formatNumber {
 				t.Errorf("the format of node %d is unknown", p.ID)
 			}
 		}

@@ -39,7 +39,7 @@ const (
 // formatHeader has a number that release 0.7 requires of each node before it stores large commands or values, or adds a witness.
 const (
 	formatHeader = "Paxos-Format"
-	format       = "4"
+	formatNumber = "4"
 )
 
 // dataKind is a way to store data in several entries.

@@ -25,7 +25,7 @@ func moveTo(t *testing.T, nodes []*testNode, addresses map[int]string) {
 	}
 	for i, address := range addresses {
 		nodes[i].options.Self, nodes[i].options.Peers = address, peers
-		must(t, storage.WriteMoved(nodes[i].options.Dir, address))
+		must(t, discovery.WriteMoved(nodes[i].options.Dir, address))
 	}
 }
 
@@ -48,7 +48,7 @@ func knowEach(t *testing.T, nodes []*testNode) {
 func awaitNoRecord(t *testing.T, n *testNode) {
 	t.Helper()
 	eventually(t, "the record of the move is removed", func() bool {
-		address, err := storage.ReadMoved(n.options.Dir)
+		address, err := discovery.ReadMoved(n.options.Dir)
 		return err == nil && address == ""
 	})
 }
@@ -144,7 +144,7 @@ func TestACopyBesideItsMemberIsNotTakenForIt(t *testing.T) {
 		own := nodes[2].options.Self
 		eventually(t, "the member is connected again", func() bool { return connectedTo(nodes[:2], own) })
 		copied.options.Self = freeAddresses(t, 1)[0]
-		must(t, storage.WriteMoved(copied.options.Dir, copied.options.Self))
+		must(t, discovery.WriteMoved(copied.options.Dir, copied.options.Self))
 		copied.start()
 		defer copied.stop()
 		for _, n := range nodes[:2] { // both receive the announcement and answer
@@ -184,7 +184,7 @@ func TestAMemberThatMovedDoesNotStartAtItsOldAddress(t *testing.T) {
 		nodes := startCluster(t, 3)
 		nodes[2].stop()
 		to := freeAddresses(t, 1)[0]
-		must(t, storage.WriteMoved(nodes[2].options.Dir, to))
+		must(t, discovery.WriteMoved(nodes[2].options.Dir, to))
 		if err := nodes[2].tryStart(); !errors.Is(err, storage.ErrForeign) || !strings.Contains(err.Error(), to) {
 			t.Errorf("started at its old address: %v", err)
 		}
@@ -203,7 +203,7 @@ func TestAMemberMovesBackFromAnAddressThatDidNotWork(t *testing.T) {
 			})
 		}
 		own := nodes[2].options.Self
-		must(t, storage.WriteMoved(nodes[2].options.Dir, own))
+		must(t, discovery.WriteMoved(nodes[2].options.Dir, own))
 		nodes[2].start()
 		eventually(t, "the member is connected again", func() bool { return connectedTo(nodes[:2], own) })
 		propose(t, nodes[2], "back")
@@ -255,7 +255,7 @@ func TestARecordOfAnotherStoreOrPlaceDoesNotCount(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := startCluster(t, 2)
 		stopAll(nodes)
-		must(t, storage.WriteMoved(nodes[0].options.Dir, "127.0.0.1:9"))
+		must(t, discovery.WriteMoved(nodes[0].options.Dir, "127.0.0.1:9"))
 		nodes[0].options.Self = nodes[1].options.Self // not the recorded address
 		if err := nodes[0].tryStart(); !errors.Is(err, storage.ErrForeign) {
 			t.Errorf("started at another member's address: %v", err)

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/rebuilds"
 	"paxos/storage"
 )
@@ -161,7 +162,7 @@ func TestTheLastGoodCopyIsNotGivenUp(t *testing.T) {
 		nodes := startRebuilding(t, newNodes(t, 3), 1100)
 		stopAll(nodes)
 		for _, n := range nodes[:2] {
-			flipAll(t, n, storage.BucketChunks)
+			flipAll(t, n, format.BucketChunks)
 			n.options.Machine = nil // so nothing else reads the chunk
 			n.options.ScrubInterval = -1
 			must(t, n.startWithOptions())
@@ -206,9 +207,9 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 		double.options.Mount = true
 		double.wantNotRebuilt("name the right folder")
 
-		repair := filepath.Join(n.options.Dir, storage.RepairName)
-		must(t, os.MkdirAll(filepath.Join(repair, storage.RepairPlanName), 0o755))
-		must(t, os.MkdirAll(filepath.Join(repair, storage.RepairStoreName, storage.IdentityName), 0o755))
+		repair := filepath.Join(n.options.Dir, datadir.Repair)
+		must(t, os.MkdirAll(filepath.Join(repair, datadir.PlanName), 0o755))
+		must(t, os.MkdirAll(filepath.Join(repair, datadir.StagedName, storage.IdentityName), 0o755))
 		n.wantNotRebuilt("an interrupted repair")
 		must(t, os.RemoveAll(repair))
 

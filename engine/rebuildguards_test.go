@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/rebuilds"
 	"paxos/storage"
 )
@@ -157,7 +158,7 @@ func TestTheImageOfTheSourceIsChecked(t *testing.T) {
 		}
 		stopAll(nodes)
 		for _, n := range nodes[:2] {
-			flipAll(t, n, storage.BucketImages)
+			flipAll(t, n, format.BucketImages)
 			n.start()
 		}
 		must(t, nodes[0].Read(patient(t)))

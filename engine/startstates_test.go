@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
@@ -387,7 +388,7 @@ func TestAStartFailsIfTheRecordOfAMoveCannotBeRemoved(t *testing.T) {
 		n.stop()
 		id, err := storage.ReadIdentity(n.options.Dir)
 		must(t, err)
-		must(t, storage.WriteMoved(n.options.Dir, n.options.Self)) // the list has that address already
+		must(t, discovery.WriteMoved(n.options.Dir, n.options.Self)) // the list has that address already
 		// This refusal does not apply, but it makes the start call Applied while the store is open.
 		must(t, datadir.RefuseAt(1000).Write(n.options.Dir, id.Store))
 		harm := sync.OnceFunc(func() { must(t, replaceByFolder(n.path(datadir.Moved))) })

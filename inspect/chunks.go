@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // Chunk is a chunk of the list as it is stored.
@@ -68,7 +68,7 @@ func (f *Folder) Chunks(from uint64, visit func(*Chunk) error) error {
 // readChunks returns the chunks from a number on, until they have more than size bytes.
 func (f *Folder) readChunks(from uint64, size int) (batch []*Chunk, more bool, err error) {
 	count := f.state.Saved.ChunkCount
-	later := f.now != f.view
+	later := f.now != f.first
 	if later {
 		if from = max(from, f.state.Images.Kept); from >= count {
 			return nil, false, nil
@@ -77,8 +77,8 @@ func (f *Folder) readChunks(from uint64, size int) (batch []*Chunk, more bool, e
 			return nil, false, err
 		}
 	}
-	err = f.values(storage.BucketChunks, storage.NumberKey(from), func(v stored) error {
-		n, err := storage.DecodeNumberKey(v.key)
+	err = f.values(format.BucketChunks, format.NumberKey(from), func(v stored) error {
+		n, err := format.DecodeNumberKey(v.key)
 		var info list.ChunkInfo
 		if err == nil {
 			info, err = list.PeekChunk(v.value)
@@ -114,10 +114,10 @@ type shared struct {
 
 // checkChunk returns an error unless the current view has a chunk of the State. The caller is within a read.
 func (f *Folder) checkChunk(number uint64) error {
-	if f.now == f.view {
+	if f.now == f.first {
 		return nil
 	}
-	if !f.now.hasSameList(f.view) {
+	if !f.now.hasSameList(f.first) {
 		return f.replacedError()
 	}
 	if f.now.chunks == nil {
@@ -141,7 +141,7 @@ func (f *Folder) sharedChunks() *shared {
 	}
 	has := &shared{first: s.Images.Kept, end: s.Saved.ChunkCount, firstValue: later.Front().First}
 	// A store that was made from a backup has erased the trimmed values in its first chunks.
-	if !f.now.hasSameStore(f.view) && f.state.List != nil && has.firstValue > f.state.List.Front().First {
+	if !f.now.hasSameStore(f.first) && f.state.List != nil && has.firstValue > f.state.List.Front().First {
 		has.first = max(has.first, later.View().ChunkOfValue(has.firstValue)+1)
 	}
 	return has

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -96,7 +97,7 @@ func (f *Folder) valuesIn(w *pages.Walk, tree pages.Tree, b kv.Bucket, from []by
 			return cmp.Or(f.outage.err, f.advance(e.Bytes))
 		}
 		advance := f.advanceSlowly
-		if b == storage.BucketMeta { // every reader needs the State, which must be read before the view ends
+		if b == format.BucketMeta { // every reader needs the State, which must be read before the view ends
 			advance = f.advance
 		}
 		if err := advance(int64(len(value))); err != nil {
@@ -133,12 +134,12 @@ func (f *Folder) storeLog() storage.Log { return storage.Log{FS: regularFiles{},
 // the piece itself or on the path to it. The caller must know that the
 // piece is unreadable. If no damage is found, it returns the zero Finding.
 func (f *Folder) Piece(generation, number uint32) (damage Finding, err error) {
-	return f.damageOf(storage.BucketImages, storage.PieceKey(generation, number))
+	return f.damageOf(format.BucketImages, format.PieceKey(generation, number))
 }
 
 // DamagedChunk is like Piece, for a chunk of the list.
 func (f *Folder) DamagedChunk(number uint64) (damage Finding, err error) {
-	return f.damageOf(storage.BucketChunks, storage.NumberKey(number))
+	return f.damageOf(format.BucketChunks, format.NumberKey(number))
 }
 
 func (f *Folder) damageOf(bucket kv.Bucket, key []byte) (first Finding, err error) {

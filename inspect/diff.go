@@ -130,7 +130,7 @@ func (f *Folder) uncompared() []string {
 func (f *Folder) nodeState() NodeState {
 	s := f.State()
 	n := NodeState{
-		Dir: f.dir, Name: fmt.Sprintf("%s %s", f.identity.Role, f.identity.ID), How: f.How(),
+		Dir: f.dir, Name: fmt.Sprintf("%s %s", f.first.identity.Role, f.first.identity.ID), How: f.How(),
 		Votes: len(s.OpenVotes()), Ballot: Ballot{s.Restored.Promised}, Unknown: f.Unknown(),
 	}
 	if s.HasSaved {
@@ -145,7 +145,7 @@ func (f *Folder) nodeState() NodeState {
 func (d *Difference) foreign(folders []*Folder) {
 	var cards []meeting.Card
 	for _, f := range folders {
-		card := meeting.Card{Cluster: f.identity.Cluster, Founding: f.founding}
+		card := meeting.Card{Cluster: f.first.identity.Cluster, Founding: f.first.founding}
 		switch i := slices.IndexFunc(cards, func(earlier meeting.Card) bool { return meeting.Meet(earlier, card).Relation == meeting.Other }); {
 		case i < 0:
 			cards = append(cards, card)
@@ -321,7 +321,7 @@ func (d *Difference) votes(folders []*Folder, furthest protocol.Instance) {
 				d.Votes = append(d.Votes, VoteDiff{v.Instance, Ballot{v.Ballot}, b.folder.dir, f.dir})
 			}
 			if voters[f] {
-				b.count = members.Add(b.count, f.identity.ID)
+				b.count = members.Add(b.count, f.first.identity.ID)
 			}
 		}
 	}
@@ -365,7 +365,7 @@ func (d *Difference) acceptors(folders []*Folder) map[*Folder]bool {
 	first := map[protocol.NodeID]*Folder{}
 	unclear := map[protocol.NodeID]bool{} // two different stores have this id
 	for _, f := range folders {
-		id := f.identity
+		id := f.first.identity
 		if !id.Role.Votes() {
 			continue
 		}
@@ -373,7 +373,7 @@ func (d *Difference) acceptors(folders []*Folder) map[*Folder]bool {
 		switch {
 		case !found:
 			first[id.ID] = f
-		case other.identity == id:
+		case other.first.identity == id:
 			d.Copies = append(d.Copies, fmt.Sprintf("%s and %s hold the same store, that of %s %s: its votes count at most once", other.dir, f.dir, id.Role, id.ID))
 		default:
 			unclear[id.ID] = true
@@ -382,7 +382,7 @@ func (d *Difference) acceptors(folders []*Folder) map[*Folder]bool {
 	}
 	counted := map[*Folder]bool{}
 	for _, f := range folders {
-		counted[f] = f.identity.Role.Votes() && !unclear[f.identity.ID]
+		counted[f] = f.first.identity.Role.Votes() && !unclear[f.first.identity.ID]
 	}
 	return counted
 }

@@ -31,7 +31,7 @@ type Options struct {
 
 // Folder is a node's data folder, opened for inspection. It is not safe for concurrent use.
 type Folder struct {
-	*view         // the first view: that of the identity and the State
+	first   *view // that of the identity and the State
 	now     *view // the view that is read; see view.go
 	reading bool  // the caller is within read
 
@@ -62,7 +62,7 @@ func Open(dir string, o Options) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.view = v
+	f.first = v
 	f.now = v
 	return f, nil
 }
@@ -97,21 +97,21 @@ func (f *Folder) note(detail string) {
 
 // open fills in the view.
 func (f *Folder) open() error {
-	f.stamps, f.segments = takeStamps(f.dir)
+	f.first.stamps, f.first.segments = takeStamps(f.dir)
 	identityErr := f.readIdentity()
 	if errors.Is(identityErr, fs.ErrPermission) { // marks that cannot be looked up would count as those of a repair
 		return identityErr
 	}
 	pinErr := f.pin()
-	incomplete := identityErr == nil && f.stamps.identity == stamp{} // the identity is the last file of a new store
-	if f.host == nil && f.usedByOther() && (incomplete || f.judge().Interrupted()) {
+	incomplete := identityErr == nil && f.first.stamps.identity == stamp{} // the identity is the last file of a new store
+	if f.first.host == nil && f.first.usedByOther() && (incomplete || f.judge().Interrupted()) {
 		return fmt.Errorf("%s: %w: %s is making a new one; try again when it has finished", f.dir, ErrChanged, f.user())
 	}
 	if err := cmp.Or(identityErr, pinErr); err != nil {
 		return err
 	}
-	if f.host != nil { // a busy process drops segments while it prepares the pin
-		f.segments = listSegments(f.dir)
+	if f.first.host != nil { // a busy process drops segments while it prepares the pin
+		f.first.segments = listSegments(f.dir)
 	}
 	if err := f.openDatabase(); err != nil {
 		return err
@@ -119,15 +119,15 @@ func (f *Folder) open() error {
 	if err := f.checkLogReadable(); err != nil {
 		return err
 	}
-	if !f.whole {
+	if !f.first.whole {
 		if err := f.findIdentity(); err != nil {
 			return err
 		}
 	}
-	f.founding = storage.ReadFounding(f.dir, f.identity)
-	f.verdict = f.judge()
+	f.first.founding = storage.ReadFounding(f.dir, f.first.identity)
+	f.first.verdict = f.judge()
 	_, err := os.Lstat(f.path(storage.SocketName))
-	f.hasSocket = err == nil
+	f.first.hasSocket = err == nil
 	return f.outage.err
 }
 
@@ -143,14 +143,14 @@ func (f *Folder) Damage() []Finding { return f.damage }
 
 // Identity returns the identity of the store. ok is false if it cannot be read.
 func (f *Folder) Identity() (id storage.Identity, ok bool) {
-	return f.identity, f.whole || f.found != ""
+	return f.first.identity, f.first.whole || f.first.found != ""
 }
 
 func (f *Folder) path(name string) string { return filepath.Join(f.dir, name) }
 
 // damaged records damage found by Open.
 func (f *Folder) damaged(file string, offset int64, format string, args ...any) {
-	f.opening = append(f.opening, Finding{File: file, Offset: offset, Detail: fmt.Sprintf(format, args...)})
+	f.first.opening = append(f.first.opening, Finding{File: file, Offset: offset, Detail: fmt.Sprintf(format, args...)})
 }
 
 func readSmall(path string, limit int64) ([]byte, error) {
@@ -182,15 +182,15 @@ func (f *Folder) openDatabase() error {
 	if err != nil {
 		return errors.Join(err, db.Close())
 	}
-	f.reader = watchedFile{File: diskread.File{FS: vfs.OS{}, Path: path, Under: db}, outage: f.outage}
-	f.db = db
-	f.diskBytes = system.DiskBytes(info)
-	f.file = pages.New(path, f.reader, info.Size())
-	if f.host != nil {
-		f.meta, f.hasMeta = f.host.meta, true
+	f.first.reader = watchedFile{File: diskread.File{FS: vfs.OS{}, Path: path, Under: db}, outage: f.outage}
+	f.first.db = db
+	f.first.diskBytes = system.DiskBytes(info)
+	f.first.file = pages.New(path, f.first.reader, info.Size())
+	if f.first.host != nil {
+		f.first.meta, f.first.hasMeta = f.first.host.meta, true
 		return nil
 	}
-	meta, problems, err := f.file.Newest()
+	meta, problems, err := f.first.file.Newest()
 	if len(problems) > 1 { // both meta pages: one damage has hit the start of the file
 		problems[0].Detail += "; " + problems[1].Detail
 		problems = problems[:1]
@@ -201,7 +201,7 @@ func (f *Folder) openDatabase() error {
 		}
 		f.damaged(path, p.Offset, "%s", p.Detail)
 	}
-	f.meta, f.hasMeta = meta, err == nil
+	f.first.meta, f.first.hasMeta = meta, err == nil
 	return nil
 }
 

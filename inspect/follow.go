@@ -25,7 +25,7 @@ const followEvery = 100 * time.Millisecond
 func (f *Folder) Follow(ctx context.Context, from wal.Position, visit func(*LogEntry) error) (err error) {
 	waits := false // for a new store
 	for {
-		if !f.stamps.identityChanged() {
+		if !f.first.stamps.identityChanged() {
 			from, err = f.newBatches(from, visit)
 			_ = f.now.close() // complete batches need no view, and a pinned one would keep the node's space
 		} else if err = f.followNewStore(); err == nil {
@@ -57,7 +57,7 @@ func (f *Folder) followNewStore() error {
 	if !v.whole || !v.holds(false) {
 		return ErrChanged
 	}
-	f.view = v
+	f.first = v
 	f.state = nil
 	f.note(fmt.Sprintf("the store was replaced by that of %s %s (store %s); reading its log from the beginning", v.identity.Role, v.identity.ID, v.identity.Store))
 	return nil

@@ -10,6 +10,7 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
@@ -19,7 +20,7 @@ import (
 // file is missing but other parts of a store exist, the store is damaged.
 func (f *Folder) readIdentity() error {
 	path := f.path(storage.IdentityName)
-	text, err := readSmall(path, storage.MaxIdentityBytes)
+	text, err := readSmall(path, format.MaxIdentityBytes)
 	switch {
 	case errors.Is(err, syscall.ENOTDIR):
 		return fmt.Errorf("%w in %s: it is a file, not a folder", storage.ErrNotFormatted, f.dir)
@@ -32,22 +33,22 @@ func (f *Folder) readIdentity() error {
 		return err
 	}
 	if err == nil {
-		f.identity, err = storage.DecodeIdentity(text)
+		f.first.identity, err = storage.DecodeIdentity(text)
 	}
 	if err != nil {
 		f.damaged(path, 0, "%v", err)
 		return nil
 	}
-	f.whole = true
+	f.first.whole = true
 	return f.checkFormat()
 }
 
 func (f *Folder) checkFormat() error {
-	if f.identity.Version == storage.FormatVersion {
+	if f.first.identity.Version == storage.FormatVersion {
 		return nil
 	}
 	return fmt.Errorf("%w: %s has format %d, this program reads format %d: use the version that created it",
-		storage.ErrForeign, f.dir, f.identity.Version, storage.FormatVersion)
+		storage.ErrForeign, f.dir, f.first.identity.Version, storage.FormatVersion)
 }
 
 // findIdentity looks for the identity in the database and then in the log,
@@ -55,24 +56,24 @@ func (f *Folder) checkFormat() error {
 func (f *Folder) findIdentity() error {
 	defer f.redirect(func(Finding) {})()
 	take := func(id storage.Identity, where string) error {
-		f.identity, f.found = id, where
+		f.first.identity, f.first.found = id, where
 		return errEnough
 	}
-	_ = f.values(storage.BucketMeta, []byte(storage.KeyIdentity), func(v stored) error {
-		if id, err := storage.DecodeIdentity(v.value); err == nil && string(v.key) == storage.KeyIdentity {
+	_ = f.values(format.BucketMeta, []byte(format.KeyIdentity), func(v stored) error {
+		if id, err := storage.DecodeIdentity(v.value); err == nil && string(v.key) == format.KeyIdentity {
 			return take(id, storage.DatabaseName)
 		}
 		return errEnough
 	})
-	if f.found == "" {
+	if f.first.found == "" {
 		_ = f.eachEntry(wal.Position{}, func(e *LogEntry) error {
-			if e.Kind == wal.KindRecord && e.Type == storage.RecordFormatted && e.Detail == "" {
+			if e.Kind == wal.KindRecord && e.Type == format.RecordFormatted && e.Detail == "" {
 				return take(e.Identity, storage.LogName)
 			}
 			return nil
 		})
 	}
-	if f.found == "" {
+	if f.first.found == "" {
 		return f.ctx.Err()
 	}
 	return f.checkFormat()
@@ -80,7 +81,7 @@ func (f *Folder) findIdentity() error {
 
 // Found returns the name of the file or folder that the identity was read from if its own
 // file cannot be read. It returns "" if that file was read, or if the identity was not found.
-func (f *Folder) Found() string { return f.found }
+func (f *Folder) Found() string { return f.first.found }
 
 // noStoreError returns the error for a folder without a store. It names
 // stores in subfolders, because users often specify the parent folder.

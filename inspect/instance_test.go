@@ -154,8 +154,8 @@ func TestAVoteOfARunningNodeCountsOnlyOnceItIsDurable(t *testing.T) {
 	syncing := open(t, all[1].dir)
 	conn, process := net.Pipe()
 	go func() { _, _ = io.Copy(process, process) }() // confirms that the view is pinned
-	syncing.host = &pinningProcess{ctx: t.Context(), conn: conn, reader: bufio.NewReader(conn), durable: all[1].State().Saved.Covers}
-	defer func() { syncing.host, _ = nil, conn.Close() }()
+	syncing.first.host = &pinningProcess{ctx: t.Context(), conn: conn, reader: bufio.NewReader(conn), durable: all[1].State().Saved.Covers}
+	defer func() { syncing.first.host, _ = nil, conn.Close() }()
 	if e, err := Explain([]*Folder{all[0], syncing}, 2); brief(t, e, err) != "2 open [] other:-" {
 		t.Errorf("%s", brief(t, e, err))
 	}

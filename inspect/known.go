@@ -48,7 +48,7 @@ func (f *Folder) decidesAlone(l *list.State) bool {
 		return false
 	}
 	voters, _ := membership.At(l.Applied() + 1)
-	return f.identity.Role.Votes() && voters.Size() == 1 && voters.Contains(f.identity.ID)
+	return f.first.identity.Role.Votes() && voters.Size() == 1 && voters.Contains(f.first.identity.ID)
 }
 
 // Decided returns the last instance that the store knows to be decided.
@@ -80,9 +80,9 @@ func (f *Folder) Process() Process {
 	switch s := f.State(); {
 	case f.Running():
 		return ProcessRunning
-	case f.inUse():
+	case f.first.inUse():
 		return ProcessSilent
-	case f.hasSocket:
+	case f.first.hasSocket:
 		return ProcessKilled
 	case s.logDamaged: // a clean close before the damage is that of an earlier run
 		return ProcessAbsent
@@ -112,10 +112,10 @@ func (f *Folder) Unknown() (reasons []string) {
 			terminal.Count(len(votes), "instance", "instances"), votes[0].Instance))
 	}
 	switch {
-	case f.host != nil && f.host.applied > s.Decided():
-		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.host.applied, s.Decided()))
-	case f.host != nil, s.Restored.Log.Clean && !f.hasSocket:
-	case f.usedByOther():
+	case f.first.host != nil && f.first.host.applied > s.Decided():
+		reasons = append(reasons, fmt.Sprintf("the process has applied instance %s, but its disk has only reached %s", f.first.host.applied, s.Decided()))
+	case f.first.host != nil, s.Restored.Log.Clean && !f.first.hasSocket:
+	case f.first.usedByOther():
 		reasons = append(reasons, "the process cannot be asked: what it has learned last may be missing")
 	case errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked):
 		reasons = append(reasons, "the host has not replayed its journal: the newest records may be missing")

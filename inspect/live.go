@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"time"
 
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
@@ -30,7 +32,7 @@ type pinningProcess struct {
 	process int
 	meta    pages.Meta
 	durable wal.Position
-	applied protocol.Instance // see storage.PinAnswer
+	applied protocol.Instance // see format.PinAnswer
 }
 
 // responseTimeout is the timeout for a response of the process, which waits briefly for
@@ -48,7 +50,7 @@ var (
 
 // connectHost asks the process that uses the folder, if any, to pin a view.
 func connectHost(ctx context.Context, dir string) (*pinningProcess, error) {
-	path, done, err := storage.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, storage.SocketName)
 	if err != nil {
 		return nil, connectError(ctx, dir, err)
 	}
@@ -100,13 +102,13 @@ func (h *pinningProcess) listen() error {
 	if err != nil {
 		return err
 	}
-	var answer storage.PinAnswer
+	var answer format.PinAnswer
 	if err := json.Unmarshal(line, &answer); err != nil {
 		return fmt.Errorf("unexpected answer %q: %w", line, err)
 	}
 	switch {
-	case answer.Version != storage.PinVersion:
-		return fmt.Errorf("it uses protocol version %d, this program version %d", answer.Version, storage.PinVersion)
+	case answer.Version != format.PinVersion:
+		return fmt.Errorf("it uses protocol version %d, this program version %d", answer.Version, format.PinVersion)
 	case answer.Error != "":
 		return errors.New(answer.Error)
 	}
@@ -133,21 +135,21 @@ func (h *pinningProcess) holds() bool {
 
 // pin asks the process that uses the folder, if any, for a view.
 func (f *Folder) pin() (err error) {
-	if f.host, err = connectHost(f.ctx, f.dir); err == nil {
+	if f.first.host, err = connectHost(f.ctx, f.dir); err == nil {
 		return nil
 	}
-	f.lockHolderID = cmp.Or(lockHolder(f.path(storage.LockName)), lockHolder(f.dir)) // the file may have been deleted
+	f.first.lockHolderID = cmp.Or(lockHolder(f.path(datadir.Lock)), lockHolder(f.dir)) // the file may have been deleted
 	switch {
 	case errors.Is(err, errNoResponse):
-		f.unreachable = "does not answer"
+		f.first.unreachable = "does not answer"
 	case !errors.Is(err, errNoListener) && !errors.Is(err, errNotAdmitted):
-		f.unreachable = "refuses" // it may be stopping, so openView tries again
+		f.first.unreachable = "refuses" // it may be stopping, so openView tries again
 		return err
-	case f.lockHolderID == 0:
+	case f.first.lockHolderID == 0:
 	case errors.Is(err, errNotAdmitted):
-		f.unreachable = "answers only its own user and root"
+		f.first.unreachable = "answers only its own user and root"
 	default:
-		f.unreachable = "does not listen in " + storage.SocketName
+		f.first.unreachable = "does not listen in " + storage.SocketName
 	}
 	return nil
 }
@@ -155,21 +157,21 @@ func (f *Folder) pin() (err error) {
 // How describes whether the folder is in use, and how it was read.
 func (f *Folder) How() string {
 	switch {
-	case f.host != nil:
-		return fmt.Sprintf("running (process %d), pinned at transaction %d", f.host.process, f.host.meta.Transaction)
-	case f.unreachable != "":
-		return fmt.Sprintf("in use by %s, which %s", f.user(), f.unreachable)
+	case f.first.host != nil:
+		return fmt.Sprintf("running (process %d), pinned at transaction %d", f.first.host.process, f.first.host.meta.Transaction)
+	case f.first.unreachable != "":
+		return fmt.Sprintf("in use by %s, which %s", f.user(), f.first.unreachable)
 	}
 	return "stopped"
 }
 
 // user names the process that uses the folder but cannot be asked.
 func (f *Folder) user() string {
-	if f.lockHolderID == 0 {
+	if f.first.lockHolderID == 0 {
 		return "a process"
 	}
-	return fmt.Sprintf("process %d", f.lockHolderID)
+	return fmt.Sprintf("process %d", f.first.lockHolderID)
 }
 
 // Running reports whether a running process has pinned the view that is read.
-func (f *Folder) Running() bool { return f.host != nil }
+func (f *Folder) Running() bool { return f.first.host != nil }

@@ -182,7 +182,7 @@ func TestOnlyAFewMayLookAtATime(t *testing.T) {
 		}
 	}
 	for _, f := range all {
-		if !f.host.holds() {
+		if !f.first.host.holds() {
 			t.Error("a pin was lost")
 		}
 		must(t, f.Close())
@@ -197,11 +197,11 @@ func TestALostViewIsTakenAgain(t *testing.T) {
 	f, err := Open(dir, Options{Report: func(x Finding) { t.Error(x) }})
 	must(t, err)
 	defer f.Close()
-	first := f.host
+	first := f.first.host
 	must(t, first.conn.Close())
 	sum, err := f.Verify(t.Context(), func(x Finding) { t.Error(x) })
 	must(t, err)
-	if f.host == nil || f.host == first || !f.host.holds() || !sum.InUse {
+	if f.first.host == nil || f.first.host == first || !f.first.host.holds() || !sum.InUse {
 		t.Errorf("it was read as %s: %+v", f.How(), sum)
 	}
 }
@@ -232,7 +232,7 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 	}{
 		{"interrupted", func(_ *Folder, _ *node.Server, cancel func()) { cancel() }},
 		{"interrupted, with the connection not yet closed", func(f *Folder, _ *node.Server, cancel func()) {
-			f.host.stop() // the goroutine that closes it may run at any later time
+			f.first.host.stop() // the goroutine that closes it may run at any later time
 			cancel()
 		}},
 		{"the folder is gone", func(f *Folder, s *node.Server, _ func()) {
@@ -252,7 +252,7 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 					t.Fatal("no client was refused")
 				}
 			}
-			must(t, f.host.conn.Close())
+			must(t, f.first.host.conn.Close())
 			ensure.Soon(t, "the slot of a disconnected client is free", look) // the process may notice it late
 		}},
 	} {
@@ -286,7 +286,7 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 // never responds. connected is closed when a client has connected.
 func silentProcess(t *testing.T, dir string) (connected chan struct{}) {
 	t.Helper()
-	path, done, err := storage.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, storage.SocketName)
 	must(t, err)
 	defer done()
 	listener, err := net.Listen("unix", path)

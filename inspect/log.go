@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"paxos/internal/folder/skippable"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -20,7 +20,7 @@ import (
 func (f *Folder) logDir() string { return f.path(storage.LogName) }
 
 func (f *Folder) logOptions() wal.Options {
-	return wal.Options{FS: regularFiles{}, Dir: f.logDir(), LogID: uint64(f.identity.Store)}
+	return wal.Options{FS: regularFiles{}, Dir: f.logDir(), LogID: uint64(f.first.identity.Store)}
 }
 
 // reportLog reports an error of the log: damage, or a failed read.
@@ -28,7 +28,7 @@ func (f *Folder) reportLog(err error) {
 	f.outage.note(err)
 	switch c, located := errors.AsType[*wal.CorruptError](err); {
 	case f.ctx.Err() != nil: // not an error of the log
-	case located && !f.durable(position(c)): // a running process has not made it durable yet
+	case located && !f.first.durable(position(c)): // a running process has not made it durable yet
 	case located:
 		f.report(logFinding(c.File, c.Offset, c.Detail))
 	case errors.Is(err, fs.ErrNotExist):
@@ -119,7 +119,7 @@ func (e *LogEntry) complete() bool {
 func (f *Folder) Log(from wal.Position, visit func(*LogEntry) error) error {
 	for views := 0; views < maxViews; views++ {
 		v, err := f.current()
-		if err == nil && !v.hasSameStore(f.view) {
+		if err == nil && !v.hasSameStore(f.first) {
 			err = f.replacedError()
 		}
 		if err != nil {
@@ -129,8 +129,8 @@ func (f *Folder) Log(from wal.Position, visit func(*LogEntry) error) error {
 		done := false
 		err = f.eachEntry(from, func(e *LogEntry) error {
 			// A process that has pinned no view may write faster than this reads.
-			added := f.host == nil && e.At.Segment > f.lastSegment()
-			if done = added || !f.durable(e.At) || !v.durable(e.At); done {
+			added := f.first.host == nil && e.At.Segment > f.first.lastSegment()
+			if done = added || !f.first.durable(e.At) || !v.durable(e.At); done {
 				return errEnough
 			}
 			if !e.complete() && !v.holds(e.Kind == wal.KindDamaged && v.mayBeWritten(e.At.Segment)) {
@@ -162,7 +162,7 @@ func (f *Folder) eachEntry(from wal.Position, visit func(*LogEntry) error) (err 
 	for tries := 0; tries < logTries; tries++ {
 		resumes := true
 		err = wal.Inspect(f.logOptions(), from, func(x wal.Found) error {
-			e := &LogEntry{Found: x, File: wal.SegmentPath(f.logDir(), x.At.Segment), stamps: &f.stamps}
+			e := &LogEntry{Found: x, File: wal.SegmentPath(f.logDir(), x.At.Segment), stamps: &f.first.stamps}
 			if !e.complete() && isMissing(e.File) { // the file has been reused
 				return fs.ErrNotExist
 			}
@@ -192,10 +192,10 @@ func (f *Folder) eachEntry(from wal.Position, visit func(*LogEntry) error) (err 
 // noteDropped reports a gap if reading was to continue at one position, and
 // continues at another because the segment has been dropped since the first view.
 func (f *Folder) noteDropped(from, at wal.Position) {
-	if from.IsZero() && len(f.segments) > 0 && !f.reading { // a view keeps the segments that its own State needs
-		from.Segment = f.segments[0]
+	if from.IsZero() && len(f.first.segments) > 0 && !f.reading { // a view keeps the segments that its own State needs
+		from.Segment = f.first.segments[0]
 	}
-	existed := from.Segment > f.lastSegment() || slices.Contains(f.segments, from.Segment)
+	existed := from.Segment > f.first.lastSegment() || slices.Contains(f.first.segments, from.Segment)
 	if existed && at.Segment > from.Segment && isMissing(wal.SegmentPath(f.logDir(), from.Segment)) {
 		f.missed.log = true
 		f.note(fmt.Sprintf("the node has dropped its log from %s to %s before it was read", from, at))
@@ -209,8 +209,8 @@ func isMissing(path string) bool {
 
 func (e *LogEntry) decode() {
 	var err error
-	e.Type, e.Payload = skippable.Unwrap(e.Type, e.Payload)
-	if e.Type == storage.RecordFormatted {
+	e.Type, e.Payload = format.UnwrapSkippable(e.Type, e.Payload)
+	if e.Type == format.RecordFormatted {
 		e.Identity, err = storage.DecodeIdentity(e.Payload)
 	} else {
 		e.Record, err = protocol.DecodeRecord(protocol.RecordType(e.Type), e.Payload)
@@ -233,7 +233,7 @@ func TypeName(typ uint8) string {
 		return "pin"
 	case uint8(protocol.RecordLearned), uint8(protocol.RecordLearnedVotes):
 		return "decided"
-	case storage.RecordFormatted:
+	case format.RecordFormatted:
 		return "identity"
 	}
 	return fmt.Sprintf("type %d", typ)

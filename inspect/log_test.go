@@ -30,7 +30,7 @@ func TestTheLogReportsWhatWasDroppedAndEndsAtAnotherStore(t *testing.T) {
 	f, err := Open(m.dir, Options{Report: func(x Finding) { found = append(found, x) }})
 	must(t, err)
 	defer f.Close()
-	last := f.lastSegment()
+	last := f.first.lastSegment()
 	var segments []uint64
 	must(t, f.Log(wal.Position{}, func(e *LogEntry) error {
 		if segments = append(segments, e.At.Segment); len(segments) == 1 {
@@ -149,8 +149,8 @@ func TestAReusedSegmentIsNotDamage(t *testing.T) {
 	f, err := Open(m.dir, Options{Report: func(x Finding) { found = append(found, x) }})
 	must(t, err)
 	defer f.Close()
-	f.unreachable = "does not answer" // its view outlasts a change of the log, like a pinned one
-	f.segments = append(f.segments, 9)
+	f.first.unreachable = "does not answer" // its view outlasts a change of the log, like a pinned one
+	f.first.segments = append(f.first.segments, 9)
 	path := wal.SegmentPath(f.logDir(), 1)
 	must(t, f.Log(wal.Position{}, func(e *LogEntry) error {
 		if !isMissing(path) {

@@ -53,7 +53,7 @@ func overview(folders []*Folder) (o Overview, err error) {
 		for _, text := range f.uncompared() {
 			o.Caveats = append(o.Caveats, f.dir+": "+text)
 		}
-		if f.unreachable != "" {
+		if f.first.unreachable != "" {
 			o.Caveats = append(o.Caveats, f.dir+": "+f.How())
 		}
 		if f.missed.log {

@@ -9,6 +9,7 @@ import (
 
 	"paxos/internal/core/large"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -185,7 +186,7 @@ func TestTheOverviewOfADamagedStoreIsNotComplete(t *testing.T) {
 	path := filepath.Join(dir, storage.DatabaseName)
 	db, err := kv.OpenBolt(path, false)
 	must(t, err)
-	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(storage.BucketChunks, storage.NumberKey(2), []byte("garbage")) }))
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(format.BucketChunks, format.NumberKey(2), []byte("garbage")) }))
 	must(t, db.Close())
 	check(3300)
 	must(t, os.Remove(path))

@@ -16,7 +16,7 @@ func (f *Folder) Remedy() []string {
 		first = "keep the folder, and replace its store:"
 	case !verdict.Fit():
 		return []string{"see the line on " + verdict.Path} // the verdict has its own remedy
-	case f.inUse():
+	case f.first.inUse():
 		first = "leave it running: it repairs most damage from its peers. If the damage stays, stop it:"
 	default:
 		first = "start it: it repairs most damage from its peers. If it exits with 3 or 5:"
@@ -30,12 +30,12 @@ func (f *Folder) Remedy() []string {
 
 // replacement returns the steps that replace the store. A voter needs a new number (rule 10).
 func (f *Folder) replacement() []string {
-	switch role := f.identity.Role; {
+	switch role := f.first.identity.Role; {
 	case role == protocol.RoleAcceptor:
 		return []string{
 			"paxos acceptors add NEW_ID --config FILE",
 			"paxos acceptor --id NEW_ID --config FILE --join",
-			fmt.Sprintf("paxos acceptors remove %s --config FILE  (once the new acceptor votes)", f.identity.ID),
+			fmt.Sprintf("paxos acceptors remove %s --config FILE  (once the new acceptor votes)", f.first.identity.ID),
 		}
 	case role == protocol.RoleProposer, role == protocol.RoleLearner:
 		steps := []string{fmt.Sprintf("paxos repair rebuild %s --from DIR  (of a stopped acceptor)", terminal.ShellWords(f.dir))}

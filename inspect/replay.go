@@ -202,7 +202,7 @@ func (r *replay) voters(i protocol.Instance) []protocol.NodeID {
 // counted returns the distinct voters among the votes of a ballot (rule 4).
 func (r *replay) counted(b *ballot, voters []protocol.NodeID) []protocol.NodeID {
 	return slices.DeleteFunc(slices.Clone(voters), func(id protocol.NodeID) bool {
-		return !slices.ContainsFunc(b.by, func(f *Folder) bool { return r.counts[f] && f.identity.ID == id })
+		return !slices.ContainsFunc(b.by, func(f *Folder) bool { return r.counts[f] && f.first.identity.ID == id })
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -16,10 +17,10 @@ import (
 // store changes meanwhile, the errors of the result's chunks and pieces are those of Chunks.
 func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
 	err = f.readWithState(func(*State) (err error) {
-		if f.verdict.Interrupted() { // the files may be those of two stores
-			return f.verdict.Err
+		if f.first.verdict.Interrupted() { // the files may be those of two stores
+			return f.first.verdict.Err
 		}
-		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, Want: f.identity, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.Running()})
+		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, Want: f.first.identity, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.Running()})
 		return err
 	})
 	if err = cmp.Or(f.Err(), err); err != nil {
@@ -31,10 +32,10 @@ func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
 // openDB is a kv.Opener for the folder's database.
 func (f *Folder) openDB(path string, _ bool) (kv.DB, error) {
 	switch {
-	case !f.reading, f.Running() && f.hasMeta: // it is opened again after damage, or its process has checked it
+	case !f.reading, f.Running() && f.first.hasMeta: // it is opened again after damage, or its process has checked it
 		return pinnedDB{f}, nil
-	case f.reader != nil: // a repair must not call a store usable that a start would refuse
-		return pinnedDB{f}, kv.CheckPages(path, f.reader, f.file.Size())
+	case f.first.reader != nil: // a repair must not call a store usable that a start would refuse
+		return pinnedDB{f}, kv.CheckPages(path, f.first.reader, f.first.file.Size())
 	case isMissing(path):
 		return nil, kv.ErrAbsent
 	}
@@ -77,7 +78,7 @@ func (tx *pinnedTx) report(x Finding) {
 
 func (tx *pinnedTx) Get(b kv.Bucket, key []byte) (value []byte) {
 	f := tx.folder
-	if n, err := storage.DecodeNumberKey(key); err == nil && b == storage.BucketChunks {
+	if n, err := format.DecodeNumberKey(key); err == nil && b == format.BucketChunks {
 		tx.gone = cmp.Or(tx.gone, f.checkChunk(n))
 	}
 	before := tx.damage
@@ -94,7 +95,7 @@ func (tx *pinnedTx) Get(b kv.Bucket, key []byte) (value []byte) {
 		tx.damage = before
 	}
 	// Two stores may have different images with the same generation.
-	if b == storage.BucketImages && f.now != f.view && (value == nil || !f.now.hasSameStore(f.view)) {
+	if b == format.BucketImages && f.now != f.first && (value == nil || !f.now.hasSameStore(f.first)) {
 		tx.gone = fmt.Errorf("%s: %w: its image was replaced", f.dir, ErrChanged)
 	}
 	return value

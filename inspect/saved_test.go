@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -20,11 +21,11 @@ func TestADamagedKeyCostsOnlyItsOwnChunk(t *testing.T) {
 		successor{cluster: 7, length: 6 * chunk}.install(t, dir)
 		f := open(t, dir)
 		var at int64
-		must(t, f.values(storage.BucketChunks, storage.NumberKey(2), func(v stored) error { at = v.at; return errEnough }))
+		must(t, f.values(format.BucketChunks, format.NumberKey(2), func(v stored) error { at = v.at; return errEnough }))
 		path := filepath.Join(dir, storage.DatabaseName)
 		data, err := os.ReadFile(path)
 		must(t, err)
-		if !bytes.HasPrefix(data[at:], storage.NumberKey(2)) {
+		if !bytes.HasPrefix(data[at:], format.NumberKey(2)) {
 			t.Fatalf("the key is not at %d", at)
 		}
 		data[int(at)+offset] ^= 2
@@ -46,7 +47,7 @@ func TestADamagedKeyCostsOnlyItsOwnChunk(t *testing.T) {
 func TestACheckpointWithADamagedFreeListIsNotOpened(t *testing.T) {
 	dir := t.TempDir()
 	smallStore(t, dir)
-	at := open(t, dir).meta.Freelist * 4096
+	at := open(t, dir).first.meta.Freelist * 4096
 	path := filepath.Join(dir, storage.DatabaseName)
 	data, err := os.ReadFile(path)
 	must(t, err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -46,7 +47,7 @@ func (f *Folder) State() *State {
 }
 
 func (f *Folder) readState() *State {
-	for _, x := range f.opening {
+	for _, x := range f.first.opening {
 		f.report(x)
 	}
 	s := new(State)
@@ -72,20 +73,20 @@ func (f *Folder) readMeta(s *State) (head []byte) {
 	damaged := false
 	report := f.report
 	defer f.redirect(func(x Finding) { damaged = true; report(x) })()
-	_ = f.values(storage.BucketMeta, nil, func(v stored) error {
+	_ = f.values(format.BucketMeta, nil, func(v stored) error {
 		switch string(v.key) {
-		case storage.KeyIdentity:
+		case format.KeyIdentity:
 			f.checkIdentity(v)
-		case storage.KeyHead:
+		case format.KeyHead:
 			head = append([]byte{}, v.value...)
-		case storage.KeyState:
+		case format.KeyState:
 			saved, err := storage.DecodeStateRecord(v.value)
 			if err != nil {
 				f.reportDatabase(v.at, "%v", err)
 				return nil
 			}
 			s.Saved, s.HasSaved, s.at.state = saved, true, v.at
-		case storage.KeyImages:
+		case format.KeyImages:
 			named, err := storage.DecodeNamedImages(v.value)
 			if err != nil {
 				f.reportDatabase(v.at, "%v", err)
@@ -96,7 +97,7 @@ func (f *Folder) readMeta(s *State) (head []byte) {
 		}
 		return nil
 	})
-	if !f.hasMeta {
+	if !f.first.hasMeta {
 		return nil
 	}
 	if damaged && (head == nil || !s.HasSaved) { // their damage was reported
@@ -118,20 +119,20 @@ func (f *Folder) checkIdentity(v stored) {
 	switch {
 	case err != nil:
 		f.reportDatabase(v.at, "identity: %v", err)
-	case !f.whole:
-		f.identity = id // the best available; the damaged file was already reported
-	case id != f.identity:
+	case !f.first.whole:
+		f.first.identity = id // the best available; the damaged file was already reported
+	case id != f.first.identity:
 		f.reportDatabase(v.at, "it belongs to another store, %s", id)
 	}
 }
 
 // readVotes replays the checkpoint's votes.
 func (f *Folder) readVotes(s *State, replay storage.Replay) {
-	if !f.hasMeta {
+	if !f.first.hasMeta {
 		return
 	}
 	var count storage.VoteCount
-	_ = f.values(storage.BucketVotes, nil, func(v stored) error {
+	_ = f.values(format.BucketVotes, nil, func(v stored) error {
 		count.Add(v.key, v.value)
 		vote, err := decodeVote(v)
 		if err == nil {
@@ -151,7 +152,7 @@ func (f *Folder) readVotes(s *State, replay storage.Replay) {
 
 // decodeVote decodes a vote of the checkpoint. Its key must be its instance.
 func decodeVote(v stored) (protocol.Vote, error) {
-	n, err := storage.DecodeNumberKey(v.key)
+	n, err := format.DecodeNumberKey(v.key)
 	if err != nil {
 		return protocol.Vote{}, fmt.Errorf("vote: %w", err)
 	}
@@ -169,7 +170,7 @@ func decodeVote(v stored) (protocol.Vote, error) {
 // replayLog replays the log from the position of the checkpoint, as far as it can be read.
 func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 	report, err := wal.Check(f.logOptions(), s.Saved.Covers, func(at wal.Position, typ uint8, payload []byte) error {
-		if !f.durable(at) { // a power cut may still undo it (rule 1)
+		if !f.first.durable(at) { // a power cut may still undo it (rule 1)
 			return nil
 		}
 		if err := replay.Record(at, typ, payload); err != nil {
@@ -184,10 +185,10 @@ func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 	if err != nil && !noStart {
 		f.reportLog(err)
 	}
-	if located && !f.inUse() {
+	if located && !f.first.inUse() {
 		f.replayAfterDamage(position(c), replay)
 	}
-	if f.inUse() {
+	if f.first.inUse() {
 		report.Torn = false // the end is being written
 	}
 	return report

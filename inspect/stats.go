@@ -96,7 +96,7 @@ func (f *Folder) logStats(st *Stats) error {
 
 // pageStats counts the pages and the bytes in use.
 func (f *Folder) pageStats(st *Stats) error {
-	if !f.hasMeta {
+	if !f.first.hasMeta {
 		return nil
 	}
 	w := f.walk()

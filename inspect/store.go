@@ -89,8 +89,8 @@ func (f *Folder) Store() Store {
 	state := f.State()
 	r := state.Restored
 	s := Store{
-		Dir: f.dir, How: f.How(), Role: f.identity.Role.String(), ID: f.identity.ID, Cluster: f.identity.Cluster.String(),
-		Store: f.identity.Store.String(), Format: f.identity.Version,
+		Dir: f.dir, How: f.How(), Role: f.first.identity.Role.String(), ID: f.first.identity.ID, Cluster: f.first.identity.Cluster.String(),
+		Store: f.first.identity.Store.String(), Format: f.first.identity.Version,
 		Whole: len(f.damage) == 0, Damaged: f.damage, Promised: Ballot{r.Promised}, Round: r.Round, Pins: Pins(r.Pins),
 		Log: f.logSummary(state), Database: f.databaseSummary(), Unknown: f.Unknown(),
 	}
@@ -128,7 +128,7 @@ func (f *Folder) logSummary(s *State) LogSummary {
 	log := s.Restored.Log
 	sum := LogSummary{
 		Covers: s.Saved.Covers.String(), End: log.End.String(), Batches: log.Batches, Records: log.Records,
-		InUse: f.inUse(), Clean: log.Clean, Torn: log.Torn,
+		InUse: f.first.inUse(), Clean: log.Clean, Torn: log.Torn,
 	}
 	files, _ := wal.Files(vfs.OS{}, f.logDir()) // a missing log was already reported
 	for _, file := range files {
@@ -142,10 +142,10 @@ func (f *Folder) logSummary(s *State) LogSummary {
 }
 
 func (f *Folder) databaseSummary() DatabaseSummary {
-	if !f.hasMeta {
+	if !f.first.hasMeta {
 		return DatabaseSummary{}
 	}
-	return DatabaseSummary{DiskBytes: f.diskBytes, Pages: f.meta.Pages, Transaction: f.meta.Transaction}
+	return DatabaseSummary{DiskBytes: f.first.diskBytes, Pages: f.first.meta.Pages, Transaction: f.first.meta.Transaction}
 }
 
 // Ballot is a ballot whose incarnation is hexadecimal in JSON,

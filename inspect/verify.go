@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -168,7 +168,7 @@ func (v *verifier) firstNeeded(s *State) uint64 {
 
 // list compares the list's head with the state record.
 func (v *verifier) list(s *State) {
-	v.sum.InUse, v.sum.Clean, v.sum.Torn = v.inUse(), s.Restored.Log.Clean, s.Restored.Log.Torn
+	v.sum.InUse, v.sum.Clean, v.sum.Torn = v.first.inUse(), s.Restored.Log.Clean, s.Restored.Log.Torn
 	if s.List == nil || !s.HasSaved {
 		return
 	}
@@ -186,7 +186,7 @@ func (v *verifier) list(s *State) {
 
 // database walks all trees of the database and accounts for every page.
 func (v *verifier) database(s *State) error {
-	if !v.hasMeta {
+	if !v.first.hasMeta {
 		return v.ctx.Err()
 	}
 	w := v.walk()
@@ -199,16 +199,16 @@ func (v *verifier) database(s *State) error {
 		return err
 	}
 	w.Rest()
-	if !found[string(storage.BucketImages)] && (s.Images.Newest.Pieces > 0 || s.Images.Before.Pieces > 0) { // an empty snapshot has no pieces
+	if !found[string(format.BucketImages)] && (s.Images.Newest.Pieces > 0 || s.Images.Before.Pieces > 0) { // an empty snapshot has no pieces
 		v.reportDatabase(s.at.images, "images are listed, but all of their pieces are missing")
 	}
-	if !found[string(storage.BucketChunks)] && s.Saved.ChunkCount > s.Images.Kept {
+	if !found[string(format.BucketChunks)] && s.Saved.ChunkCount > s.Images.Kept {
 		v.reportDatabase(s.at.state, "the head of the list needs %d chunks, but all are missing", s.Saved.ChunkCount)
 	}
-	if !found[string(storage.BucketMeta)] {
+	if !found[string(format.BucketMeta)] {
 		v.reportDatabase(-1, "the bucket meta is missing")
 	}
-	v.sum.Transaction = v.meta.Transaction
+	v.sum.Transaction = v.first.meta.Transaction
 	v.sum.FreePages = w.Stats.Free
 	v.sum.DatabasePages = w.Stats.Branches + w.Stats.Leaves + w.Stats.Freelist + 2
 	v.sum.Bytes += int64(v.sum.DatabasePages) * pages.PageBytes
@@ -230,19 +230,19 @@ func (v *verifier) bucketOf(w *pages.Walk, e *pages.Element, s *State) error {
 		v.reportValue(e, "bucket %q has sequence %d, expected 0", name, tree.Sequence)
 	}
 	switch name {
-	case string(storage.BucketChunks):
+	case string(format.BucketChunks):
 		return v.chunks(w, tree, s)
-	case string(storage.BucketImages):
+	case string(format.BucketImages):
 		return v.pieces(w, tree, s)
-	case string(storage.BucketMeta), string(storage.BucketVotes), string(storage.BucketSections):
+	case string(format.BucketMeta), string(format.BucketVotes), string(format.BucketSections):
 		// The meaning of the first two was checked when the state was read. An index need not fit its chunk.
 		return v.valuesIn(w, tree, kv.Bucket(name), nil, func(*pages.Element, []byte) error {
-			if name == string(storage.BucketVotes) {
+			if name == string(format.BucketVotes) {
 				v.sum.Votes++
 			}
 			return v.ctx.Err()
 		})
-	case string(storage.BucketInLog):
+	case string(format.BucketInLog):
 		return v.inLog(w, tree)
 	}
 	v.reportValue(e, "unknown bucket %q", name)
@@ -252,7 +252,7 @@ func (v *verifier) bucketOf(w *pages.Walk, e *pages.Element, s *State) error {
 // inLog checks that the log segments that chunks refer to exist.
 func (v *verifier) inLog(w *pages.Walk, tree pages.Tree) error {
 	missing := map[uint64]bool{}
-	return v.valuesIn(w, tree, storage.BucketInLog, nil, func(e *pages.Element, value []byte) error {
+	return v.valuesIn(w, tree, format.BucketInLog, nil, func(e *pages.Element, value []byte) error {
 		segment, _ := binary.Uvarint(value)
 		path := wal.SegmentPath(v.logDir(), segment)
 		if _, err := os.Stat(path); err != nil && !missing[segment] {
@@ -265,13 +265,13 @@ func (v *verifier) inLog(w *pages.Walk, tree pages.Tree) error {
 
 // pieces checks the pieces of images against the record that names them.
 func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
-	var count storage.PieceCount
+	var count pieceCount
 	var raw []byte
-	err := v.valuesIn(w, tree, storage.BucketImages, nil, func(e *pages.Element, piece []byte) error {
-		if storage.IsDigestsKey(e.Key) {
+	err := v.valuesIn(w, tree, format.BucketImages, nil, func(e *pages.Element, piece []byte) error {
+		if format.IsDigestsKey(e.Key) {
 			return v.ctx.Err()
 		}
-		err := count.Add(e.Key, piece)
+		err := count.add(e.Key, piece)
 		if err == nil {
 			raw, err = list.DecodePiece(raw[:0], piece)
 		}
@@ -281,14 +281,14 @@ func (v *verifier) pieces(w *pages.Walk, tree pages.Tree, s *State) error {
 		v.sum.Pieces++
 		return v.ctx.Err()
 	})
-	if wrong := count.Check(s.Images); err == nil && wrong != nil {
+	if wrong := count.check(s.Images); err == nil && wrong != nil {
 		v.reportDatabase(s.at.images, "%v", wrong)
 	}
 	return err
 }
 
 func (f *Folder) judge() datadir.Verdict {
-	return datadir.Judge(regularFiles{}, f.dir, f.identity.Store)
+	return datadir.Judge(regularFiles{}, f.dir, f.first.identity.Store)
 }
 
 // latestVerdict includes a mark that the node has set since the view, but not a repair that has begun since.
@@ -296,14 +296,14 @@ func (f *Folder) latestVerdict() datadir.Verdict {
 	if verdict := f.judge(); !verdict.Interrupted() {
 		return verdict
 	}
-	return f.verdict
+	return f.first.verdict
 }
 
 // marks returns the verdict on the folder, and the other signs that its store may lack votes.
 func (f *Folder) marks() (found []Finding) {
 	if verdict := f.latestVerdict(); verdict.Err != nil {
 		f.outage.note(verdict.Err)
-		detail := datadir.ReaderOf(f.identity.Role, f.hasImage()).Text(verdict.Err.Error())
+		detail := datadir.ReaderOf(f.first.identity.Role, f.hasImage()).Text(verdict.Err.Error())
 		found = append(found, Finding{File: verdict.Path, Offset: -1, Note: verdict.Fit(), Detail: detail})
 	}
 	return append(found, f.lostVotes()...)
@@ -311,7 +311,7 @@ func (f *Folder) marks() (found []Finding) {
 
 // lostVotes returns the signs that an intact log may lack votes.
 func (f *Folder) lostVotes() (found []Finding) {
-	if !f.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked) {
+	if !f.first.inUse() && errors.Is(wal.CheckUnlinked(vfs.OS{}, f.logDir()), wal.ErrLinked) {
 		found = append(found, Finding{File: f.logDir(), Offset: -1, Note: true,
 			Detail: "its end may be missing or look damaged until the host has replayed its journal: start the host once"})
 	}
@@ -333,7 +333,7 @@ func (v *verifier) leftovers() {
 	})
 	v.noteUnknownFiles(v.logDir(), func(name string) bool {
 		ext := filepath.Ext(name)
-		return name == storage.LockName || name == wal.EndName || name == wal.NoteName || ext == ".wal" || ext == ".spare"
+		return name == datadir.Lock || name == wal.EndName || name == wal.NoteName || ext == ".wal" || ext == ".spare"
 	})
 }
 
@@ -351,7 +351,7 @@ func (v *verifier) noteUnknownFiles(dir string, known func(string) bool) {
 		case datadir.KindOf(e.Name()) == datadir.Kept:
 			what = "set aside by a repair"
 		case strings.HasSuffix(e.Name(), datadir.UnfinishedSuffix):
-			if v.inUse() {
+			if v.first.inUse() {
 				continue // the process may be writing it
 			}
 			what = "incomplete when the process ended; it is not used"

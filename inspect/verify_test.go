@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
 	"paxos/protocol"
@@ -167,7 +168,7 @@ func TestImagesStandForChunksThatAreDropped(t *testing.T) {
 	}
 	db, err := kv.OpenBolt(filepath.Join(dir, storage.DatabaseName), false)
 	must(t, err)
-	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(storage.BucketImages, storage.NumberKey(2<<32|1)) }))
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(format.BucketImages, format.NumberKey(2<<32|1)) }))
 	must(t, db.Close())
 	if found, _ := findings(t, dir); len(found) != 1 || !strings.Contains(found[0].Detail, "2 pieces instead of 3") {
 		t.Errorf("without a piece: %v", found)
@@ -181,7 +182,7 @@ func TestAMissingVoteOfFormat1IsFound(t *testing.T) {
 	}
 	db, err := kv.OpenBolt(filepath.Join(dir, storage.DatabaseName), false)
 	must(t, err)
-	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(storage.BucketVotes, storage.NumberKey(36)) }))
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(format.BucketVotes, format.NumberKey(36)) }))
 	must(t, db.Close())
 	if found, _ := findings(t, dir); len(found) != 1 || !strings.Contains(found[0].Detail, "11 votes instead of") {
 		t.Errorf("without a vote: %v", found)
@@ -195,12 +196,12 @@ func TestWhatIsMissingIsFound(t *testing.T) {
 		change func(tx kv.Tx) error
 		says   string
 	}{
-		{"a chunk in the middle", func(tx kv.Tx) error { return tx.Delete(storage.BucketChunks, storage.NumberKey(1)) }, "chunks 1 to 1 are missing"},
-		{"the last chunk", func(tx kv.Tx) error { return tx.Delete(storage.BucketChunks, storage.NumberKey(2)) }, "chunks 2 to 2 are missing"},
-		{"all chunks", func(tx kv.Tx) error { return tx.Clear(storage.BucketChunks) }, "needs 3 chunks"},
-		{"the head", func(tx kv.Tx) error { return tx.Delete(storage.BucketMeta, []byte(storage.KeyHead)) }, "the head is not that"},
-		{"the state", func(tx kv.Tx) error { return tx.Delete(storage.BucketMeta, []byte(storage.KeyState)) }, "no readable state"},
-		{"everything", func(tx kv.Tx) error { return tx.Clear(storage.BucketMeta) }, "meta is missing"},
+		{"a chunk in the middle", func(tx kv.Tx) error { return tx.Delete(format.BucketChunks, format.NumberKey(1)) }, "chunks 1 to 1 are missing"},
+		{"the last chunk", func(tx kv.Tx) error { return tx.Delete(format.BucketChunks, format.NumberKey(2)) }, "chunks 2 to 2 are missing"},
+		{"all chunks", func(tx kv.Tx) error { return tx.Clear(format.BucketChunks) }, "needs 3 chunks"},
+		{"the head", func(tx kv.Tx) error { return tx.Delete(format.BucketMeta, []byte(format.KeyHead)) }, "the head is not that"},
+		{"the state", func(tx kv.Tx) error { return tx.Delete(format.BucketMeta, []byte(format.KeyState)) }, "no readable state"},
+		{"everything", func(tx kv.Tx) error { return tx.Clear(format.BucketMeta) }, "meta is missing"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()

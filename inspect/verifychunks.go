@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"paxos/internal/base/ahead"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/list"
 	"paxos/protocol"
@@ -36,7 +37,7 @@ func (v *verifier) chunks(w *pages.Walk, tree pages.Tree, s *State) error {
 		}
 	}
 	err := w.Values(tree, nil, func(e *pages.Element) error {
-		n, err := storage.DecodeNumberKey(e.Key)
+		n, err := format.DecodeNumberKey(e.Key)
 		if err != nil {
 			v.reportValue(e, "bucket chunks: %v", err)
 			return v.ctx.Err()
@@ -114,7 +115,7 @@ func (d *chunkDecoder) start(job *chunkJob, e *pages.Element, number uint64) {
 
 // check decodes a chunk into the job's buffer or, if it is large, into the shared one.
 func (d *chunkDecoder) check(job *chunkJob, sealed []byte) error {
-	data, err := d.log.Unseal(storage.BucketChunks, storage.NumberKey(job.number), sealed)
+	data, err := d.log.Unseal(format.BucketChunks, format.NumberKey(job.number), sealed)
 	if err != nil {
 		return err
 	}
@@ -131,4 +132,32 @@ func (d *chunkDecoder) check(job *chunkJob, sealed []byte) error {
 	}
 	*raw, err = list.DecodeChunk((*raw)[:0], data)
 	return err
+}
+
+// pieceCount counts the pieces of images and computes their checksums, in any order.
+type pieceCount struct{ found map[uint32]storage.Image }
+
+// add adds a piece and its key.
+func (c *pieceCount) add(key, value []byte) error {
+	n, err := format.DecodeNumberKey(key)
+	if err != nil || format.IsDigestsKey(key) {
+		return err
+	}
+	if c.found == nil {
+		c.found = map[uint32]storage.Image{}
+	}
+	i := c.found[uint32(n>>32)]
+	i.Add(storage.Piece{Number: uint32(n), Data: value})
+	c.found[uint32(n>>32)] = i
+	return nil
+}
+
+// check returns an error if the pieces are not exactly those of the named images.
+func (c *pieceCount) check(named storage.Images) error {
+	for _, i := range []storage.Image{named.Newest, named.Before} {
+		if found := c.found[i.Generation]; i.Generation != 0 && (found.Pieces != i.Pieces || found.Sum != i.Sum) {
+			return fmt.Errorf("image %d of the first %d entries has %d pieces instead of %d, or others", i.Generation, i.Index, found.Pieces, i.Pieces)
+		}
+	}
+	return nil
 }

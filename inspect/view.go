@@ -138,7 +138,7 @@ func (f *Folder) openView() (*view, error) {
 		unsettled := v.usedByOther() || v.stamps.checkpointChanged()
 		_ = v.close() // nothing was written
 		if !unsettled || try == maxViews || f.ctx.Err() != nil {
-			return nil, storage.Denied(err, f.dir)
+			return nil, datadir.Denied(err, f.dir)
 		}
 		time.Sleep(viewPause)
 	}
@@ -146,7 +146,7 @@ func (f *Folder) openView() (*view, error) {
 
 // in returns the folder as it is in one view. Its caller checks whether that view holds.
 func (f *Folder) in(v *view, report func(Finding)) *Folder {
-	return &Folder{view: v, now: v, ctx: f.ctx, dir: f.dir, report: report, outage: f.outage, pace: f.pace}
+	return &Folder{first: v, now: v, ctx: f.ctx, dir: f.dir, report: report, outage: f.outage, pace: f.pace}
 }
 
 // current returns the view in which to read. It opens a new one if the last one has ended, except within a read.
@@ -200,8 +200,8 @@ func (f *Folder) counts(x Finding) bool {
 // readWithState is read for work that needs the State of the same view. If it finds no view that holds, the State is empty.
 func (f *Folder) readWithState(do func(*State) error) error {
 	err := f.read(func() error {
-		if f.state == nil || f.view != f.now {
-			f.view = f.now
+		if f.state == nil || f.first != f.now {
+			f.first = f.now
 			f.missed = missed{}
 			f.state = f.readState()
 		}

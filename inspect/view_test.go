@@ -126,7 +126,7 @@ func TestATrimmedChunkIsAGapAndNotDamage(t *testing.T) {
 	fill(t, s, 4*chunk)
 	must(t, s.Stop())
 	shorter := open(t, other)
-	shorter.founding = compared.founding
+	shorter.first.founding = compared.first.founding
 	o, err := Summarize([]*Folder{compared, shorter})
 	must(t, err)
 	if o.Result != AgreeSoFar || !strings.Contains(fmt.Sprint(o.Caveats), "entries 0 to 3071 were not all compared") || o.Length != 5*chunk+10 {
@@ -136,7 +136,7 @@ func TestATrimmedChunkIsAGapAndNotDamage(t *testing.T) {
 	_, err = s.Append(t.Context(), [][]byte{[]byte("another value")})
 	must(t, errors.Join(err, s.Stop()))
 	shorter = open(t, other)
-	shorter.founding = compared.founding
+	shorter.first.founding = compared.first.founding
 	if d, err := Diff([]*Folder{compared, shorter}); err != nil || d.Lists == nil || d.Lists.Index != 4*chunk {
 		t.Errorf("a difference behind the gap: %+v, %v", d.Lists, err)
 	}
@@ -341,7 +341,7 @@ func TestDamageIsStillFoundInALaterView(t *testing.T) {
 	touch(t, path)
 	read := 0
 	must(t, f.Entries(0, func(uint64, []byte) error { read++; return nil }))
-	if read != 2*chunk || len(found) != 1 || f.now == f.view {
+	if read != 2*chunk || len(found) != 1 || f.now == f.first {
 		t.Errorf("%d entries, findings %v", read, found)
 	}
 }
@@ -351,14 +351,14 @@ func TestAppendsEndTheViewOfASilentProcessOnlyIfSomethingLooksDamaged(t *testing
 	m := newMaker(t, t.TempDir(), 0)
 	defer m.close()
 	f := open(t, m.dir)
-	f.unreachable = "does not answer"
+	f.first.unreachable = "does not answer"
 	m.vote(m.values(1))
 	if !f.now.holds(false) || f.now.holds(true) {
 		t.Errorf("the view has ended: %t", f.now.ended)
 	}
 	must(t, os.Mkdir(filepath.Join(m.dir, "before-1"), 0o700))
 	f = open(t, m.dir)
-	f.unreachable = "does not answer"
+	f.first.unreachable = "does not answer"
 	atEachStep(f, func() { m.vote(m.values(1)) })
 	if sum, err := f.Verify(t.Context(), func(Finding) {}); err != nil || sum.Notes != 1 || f.now.unreachable == "" {
 		t.Errorf("a finding outside the log: %+v, %v", sum, err)
@@ -373,7 +373,7 @@ func TestClosingAFolderReleasesItsPin(t *testing.T) {
 	startNode(t, dir, nil)
 	f := open(t, dir)
 	must(t, f.Close())
-	ensure.Soon(t, "the pin is released", func() bool { return !f.host.holds() })
+	ensure.Soon(t, "the pin is released", func() bool { return !f.first.host.holds() })
 }
 
 // Otherwise the outer read would combine two views.

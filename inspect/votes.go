@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -36,7 +36,7 @@ func (f *Folder) VotesFor(i protocol.Instance, visit func(Vote) error) error {
 	var saved *protocol.Vote
 	err := f.read(func() error {
 		saved = nil
-		return f.values(storage.BucketVotes, storage.NumberKey(uint64(i)), func(v stored) error {
+		return f.values(format.BucketVotes, format.NumberKey(uint64(i)), func(v stored) error {
 			if vote, err := decodeVote(v); err == nil && vote.Instance == i { // State reports an error
 				saved = &vote
 			}

@@ -1,7 +1,7 @@
 package storage
 
 import (
-	"paxos/internal/folder/skippable"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -58,8 +58,8 @@ func (b *Batch) Add(rec protocol.Record) {
 // In the log it has the type of the identity, which every release skips, and its own type in the first byte.
 func (b *Batch) addLearned(rec protocol.Record, last protocol.Instance) {
 	b.learned = max(b.learned, last)
-	b.scratch = skippable.Append(b.scratch[:0], rec)
-	b.log.Add(skippable.Type, b.scratch)
+	b.scratch = format.AppendSkippable(b.scratch[:0], rec)
+	b.log.Add(format.RecordFormatted, b.scratch)
 }
 
 func (b *Batch) addVote(v *protocol.Voted) {

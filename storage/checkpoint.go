@@ -7,6 +7,7 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/core/section"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -258,7 +259,7 @@ func (d *Database) findHead(c *Checkpoint) *InLog {
 
 // write writes the checkpoint, without its chunks, in transaction tx.
 func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error {
-	if err := tx.Clear(BucketVotes); err != nil { // format 1 kept its votes there
+	if err := tx.Clear(format.BucketVotes); err != nil { // format 1 kept its votes there
 		return err
 	}
 	if err := c.writeHead(tx, head); err != nil {
@@ -274,17 +275,17 @@ func (c *Checkpoint) write(tx kv.Tx, st *state, head *InLog, named Images) error
 			return err
 		}
 	}
-	return put(tx, BucketMeta, []byte(KeyState), st.encode())
+	return put(tx, format.BucketMeta, []byte(format.KeyState), st.encode())
 }
 
 func (c *Checkpoint) writeHead(tx kv.Tx, in *InLog) error {
 	switch {
 	case c.Head == nil:
-		return tx.Delete(BucketMeta, []byte(KeyHead))
+		return tx.Delete(format.BucketMeta, []byte(format.KeyHead))
 	case in != nil:
-		return putInLog(tx, BucketMeta, []byte(KeyHead), in)
+		return putInLog(tx, format.BucketMeta, []byte(format.KeyHead), in)
 	}
-	return put(tx, BucketMeta, []byte(KeyHead), slices.Concat(c.headParts()...))
+	return put(tx, format.BucketMeta, []byte(format.KeyHead), slices.Concat(c.headParts()...))
 }
 
 // PutChunks makes chunks fetched from a peer durable before the checkpoint whose head needs them.

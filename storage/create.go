@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -39,7 +41,7 @@ type Contents struct {
 // Open refuses (row 4 of the table in docs/internals/storage.md). A learner with this store becomes a voter
 // only by a decided change (rule 13).
 func Create(o Options, c Contents) (Identity, error) {
-	return inEmptyFolder(o, func(o Options) (Identity, error) { return format(o, &c) })
+	return inEmptyFolder(o, func(o Options) (Identity, error) { return formatStore(o, &c) })
 }
 
 // inEmptyFolder calls build with the complete options while o.Dir is locked, unless that has a store.
@@ -50,13 +52,13 @@ func inEmptyFolder(o Options, build func(Options) (Identity, error)) (id Identit
 	defer func() {
 		if err != nil {
 			id = Identity{}
-			err = fmt.Errorf("make a store in %s: %w", o.Dir, Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
+			err = fmt.Errorf("make a store in %s: %w", o.Dir, datadir.Denied(wrapDiskFull(classify(err), o.Dir), o.Dir))
 		}
 	}()
 	if err := o.FS.MkdirAll(o.Dir); err != nil {
 		return id, err
 	}
-	lock, err := o.FS.Lock(filepath.Join(o.Dir, LockName))
+	lock, err := o.FS.Lock(filepath.Join(o.Dir, datadir.Lock))
 	if err != nil {
 		return id, err
 	}
@@ -123,7 +125,7 @@ func fillChunks(db kv.DB, c Contents, from uint64) error {
 				if err != nil {
 					return err
 				}
-				if err := put(tx, BucketChunks, NumberKey(n), data); err != nil {
+				if err := put(tx, format.BucketChunks, format.NumberKey(n), data); err != nil {
 					return err
 				}
 				size += len(data)

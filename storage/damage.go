@@ -7,6 +7,7 @@ import (
 	"io/fs"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -104,7 +105,7 @@ func (d *Database) Check(p Part) (err error) {
 			}
 		}
 		if err == nil {
-			_, err = d.reader.ImagePiece(uint32(p.Number), DigestsPiece)
+			_, err = d.reader.ImagePiece(uint32(p.Number), format.DigestsPiece)
 		}
 	default:
 		err = d.CheckCheckpoint()
@@ -199,12 +200,12 @@ func (r *Reader) checkLog(from Position, replay wal.Replay, onGap func(wal.Gap))
 
 // rewriteMeta writes the keys of the bucket meta that a checkpoint otherwise leaves alone.
 func (f *storeFiles) rewriteMeta(tx kv.Tx, named Images) error {
-	if named != (Images{}) || tx.Get(BucketMeta, []byte(KeyImages)) != nil {
+	if named != (Images{}) || tx.Get(format.BucketMeta, []byte(format.KeyImages)) != nil {
 		if err := named.write(tx); err != nil {
 			return err
 		}
 	}
-	return put(tx, BucketMeta, []byte(KeyIdentity), f.identity.encode())
+	return put(tx, format.BucketMeta, []byte(format.KeyIdentity), f.identity.encode())
 }
 
 // ReplaceChunk overwrites a damaged chunk with an intact copy, which the caller
@@ -214,8 +215,8 @@ func (d *Database) ReplaceChunk(c Chunk) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	err := d.update(fmt.Sprintf("replace the damaged chunk %d", c.Number), func(tx kv.Tx) error {
-		key := NumberKey(c.Number)
-		if tx.Get(BucketChunks, key) == nil {
+		key := format.NumberKey(c.Number)
+		if tx.Get(format.BucketChunks, key) == nil {
 			return nil
 		}
 		if _, err := d.front.references.drop(tx, d.files, key); err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 )
 
@@ -24,7 +25,7 @@ func withChunks(t *testing.T) (*world, *[]*Damage) {
 
 func TestADamagedChunkFailsAloneUntilItIsReplaced(t *testing.T) {
 	w, found := withChunks(t)
-	damageValue(BucketChunks, NumberKey(2), flipLast)(t, w)
+	damageValue(format.BucketChunks, format.NumberKey(2), flipLast)(t, w)
 	if _, err := w.store.Chunk(2); !IsDamage(err) || !errors.Is(err, ErrCorrupt) {
 		t.Fatalf("read the damaged chunk: %v", err)
 	}
@@ -43,7 +44,7 @@ func TestADamagedChunkFailsAloneUntilItIsReplaced(t *testing.T) {
 
 func TestALostKeyIsDamageToTheStructure(t *testing.T) {
 	w, found := withChunks(t)
-	damageValue(BucketChunks, NumberKey(2), lose)(t, w)
+	damageValue(format.BucketChunks, format.NumberKey(2), lose)(t, w)
 	if _, err := w.store.Chunk(2); !IsDamage(err) || !(*found)[0].Structure {
 		t.Errorf("%v, reported: %+v", err, *found)
 	}
@@ -67,8 +68,8 @@ func TestAChunkInTheLogIsReplacedByOneInTheDatabase(t *testing.T) {
 
 func TestACheckpointRepairsWhatTheNextStartWouldRead(t *testing.T) {
 	for name, damage := range map[string]change{
-		"the identity":     damageValue(BucketMeta, []byte(KeyIdentity), flipLast),
-		"the state":        damageValue(BucketMeta, []byte(KeyState), flipLast),
+		"the identity":     damageValue(format.BucketMeta, []byte(format.KeyIdentity), flipLast),
+		"the state":        damageValue(format.BucketMeta, []byte(format.KeyState), flipLast),
 		"a batch":          flipRecord,
 		"a segment header": flip(firstSegment, 20),
 	} {
@@ -157,7 +158,7 @@ func TestAChunkIsNotShedForADamagedImage(t *testing.T) {
 	w, _ := withChunks(t)
 	image := w.finishImage(t, 3*protocol.ChunkEntries)
 	for _, intact := range []bool{false, true} {
-		damageValue(BucketImages, PieceKey(image.Generation, 0), flipLast)(t, w)
+		damageValue(format.BucketImages, format.PieceKey(image.Generation, 0), flipLast)(t, w)
 		if shed, err := w.store.DB.Shed(Part{PartChunk, 1}); shed != intact || err != nil || w.chunkThere(t, 0) == intact {
 			t.Errorf("with an intact image %v: shed %v, %v", intact, shed, err)
 		}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"sync/atomic"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -122,7 +123,7 @@ func (d *Database) update(doing string, change func(kv.Tx) error) error {
 
 // writeState replaces the state of the last checkpoint, and nothing else. The caller holds mu.
 func (d *Database) writeState(doing string, next state) error {
-	err := d.update(doing, func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyState), next.encode()) })
+	err := d.update(doing, func(tx kv.Tx) error { return put(tx, format.BucketMeta, []byte(format.KeyState), next.encode()) })
 	if err == nil {
 		d.setLast(next)
 	}
@@ -138,7 +139,7 @@ func (d *Database) setLast(st state) {
 // writeChunks stores chunks. Chunks are immutable, so existing ones are kept.
 func (d *Database) writeChunks(tx kv.Tx, chunks []Chunk) error {
 	for _, c := range chunks {
-		if tx.Get(BucketChunks, NumberKey(c.Number)) != nil {
+		if tx.Get(format.BucketChunks, format.NumberKey(c.Number)) != nil {
 			continue
 		}
 		if err := d.writeChunk(tx, c); err != nil {
@@ -152,12 +153,12 @@ func (d *Database) writeChunk(tx kv.Tx, c Chunk) error {
 	if err := d.writeIndex(tx, c); err != nil {
 		return err
 	}
-	key := NumberKey(c.Number)
+	key := format.NumberKey(c.Number)
 	switch {
 	case c.InLog != nil:
 		return d.front.references.putChunk(tx, key, c.InLog)
 	case c.Room:
-		return seal(tx, BucketChunks, key, c.Data)
+		return seal(tx, format.BucketChunks, key, c.Data)
 	}
-	return put(tx, BucketChunks, key, c.Data)
+	return put(tx, format.BucketChunks, key, c.Data)
 }

@@ -2,15 +2,10 @@ package storage
 
 import (
 	"crypto/sha256"
-	"math"
 
+	"paxos/internal/folder/format"
 	"paxos/storage/kv"
 )
-
-// DigestsPiece is the number under which an image has the SHA-256 digests of its pieces, one after
-// the other. A node compares them with those of its own image, and fetches only the pieces that it
-// lacks. They are stored, sent and deleted like a piece, but do not count as one. An image may have none.
-const DigestsPiece = math.MaxUint32
 
 // maxDigests limits the digests of an image to 16 MiB, which a peer fetches as one blob (rule 8).
 const maxDigests = 16 << 20 / sha256.Size
@@ -30,11 +25,5 @@ func (w *ImageWriter) writeLast(tx kv.Tx) error {
 	if err := w.writePending(tx); err != nil || w.image.Pieces < 2 || w.image.Pieces > maxDigests {
 		return err
 	}
-	return put(tx, BucketImages, PieceKey(w.image.Generation, DigestsPiece), w.digests)
-}
-
-// IsDigestsKey reports whether a key of BucketImages is that of an image's digests.
-func IsDigestsKey(key []byte) bool {
-	n, err := DecodeNumberKey(key)
-	return err == nil && uint32(n) == DigestsPiece
+	return put(tx, format.BucketImages, format.PieceKey(w.image.Generation, format.DigestsPiece), w.digests)
 }

@@ -88,7 +88,7 @@ func wrapDiskFull(err error, dir string) error {
 // fail ends the store with err, which occurred while doing something.
 func (e *firstError) fail(doing string, err error) error {
 	const lasting = "nothing that was acknowledged is lost"
-	err = Denied(wrapDiskFull(classify(err), e.dir), e.dir)
+	err = datadir.Denied(wrapDiskFull(classify(err), e.dir), e.dir)
 	switch {
 	case errors.Is(err, wal.ErrCorrupt):
 		err = fmt.Errorf("%s: %w: store %s closed; %s", doing, err, e.dir, datadir.DisplacedRemedy)

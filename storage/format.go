@@ -8,20 +8,16 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
 )
 
-// RecordFormatted is the type of the log's first record, which holds the identity. It
-// ensures that every store has a non-empty log covered by its first checkpoint, so that a
-// lost log is detected even in a new store.
-const RecordFormatted = wal.MaxType
-
-// format creates a store in a folder without an identity file. That file is written last and
+// formatStore creates a store in a folder without an identity file. That file is written last and
 // atomically: it is the commit point. The remains of an interrupted format are replaced.
 // contents, if not nil, replace the empty list.
-func format(o Options, contents *Contents) (Identity, error) {
+func formatStore(o Options, contents *Contents) (Identity, error) {
 	if err := refuseStored(o); err != nil {
 		return Identity{}, err
 	}
@@ -57,7 +53,7 @@ func refuseStored(o Options) error {
 	return err
 }
 
-// storedInDatabase describes data in the database that format did not write, if any.
+// storedInDatabase describes data in the database that formatStore did not write, if any.
 func storedInDatabase(o Options) (what string, err error) {
 	files := newStoreFiles(o.FS, o.Dir, Identity{})
 	db, err := o.OpenDB(files.dbPath, false)
@@ -68,7 +64,7 @@ func storedInDatabase(o Options) (what string, err error) {
 		return "", err
 	}
 	err = db.View(func(tx kv.Tx) error {
-		if tx.Get(BucketMeta, []byte(KeyState)) == nil {
+		if tx.Get(format.BucketMeta, []byte(format.KeyState)) == nil {
 			return nil
 		}
 		st, err := files.readStateOnly(tx)
@@ -76,7 +72,7 @@ func storedInDatabase(o Options) (what string, err error) {
 			st.bindings = nil
 			st.Pins = 0
 		}
-		if err == nil && !st.fresh() || hasKeys(tx, BucketChunks) || hasKeys(tx, BucketVotes) || hasKeys(tx, BucketImages) {
+		if err == nil && !st.fresh() || hasKeys(tx, format.BucketChunks) || hasKeys(tx, format.BucketVotes) || hasKeys(tx, format.BucketImages) {
 			what = "the database holds a checkpoint"
 		}
 		return err
@@ -84,7 +80,7 @@ func storedInDatabase(o Options) (what string, err error) {
 	return what, errors.Join(err, db.Close())
 }
 
-// fresh reports whether s can be the state that format writes. It does not compare the head: with
+// fresh reports whether s can be the state that formatStore writes. It does not compare the head: with
 // nothing applied, that is the head of an empty list.
 func (s *state) fresh() bool {
 	formatted := newState(s.Covers)
@@ -97,7 +93,7 @@ func hasKeys(tx kv.Tx, b kv.Bucket) bool {
 	return tx.Keys(b, nil, func([]byte) error { return errEnough }) != nil
 }
 
-// storedInLog describes data in the log that format did not write, if any. format writes one
+// storedInLog describes data in the log that formatStore did not write, if any. formatStore writes one
 // batch with the identity, which may be torn, and the marker of a clean close.
 func storedInLog(o Options) (what string, err error) {
 	dir := filepath.Join(o.Dir, LogName)
@@ -107,7 +103,7 @@ func storedInLog(o Options) (what string, err error) {
 	err = wal.Inspect(wal.Options{FS: o.FS, Dir: dir}, wal.Position{}, func(f wal.Found) error {
 		switch {
 		case f.At.Segment > 1,
-			(f.Kind == wal.KindRecord || f.Kind == wal.KindTorn) && f.Type != RecordFormatted,
+			(f.Kind == wal.KindRecord || f.Kind == wal.KindTorn) && f.Type != format.RecordFormatted,
 			f.Kind == wal.KindCommit && f.Batch > 1,
 			f.Kind == wal.KindDamaged && f.At.Offset == 0:
 			what = fmt.Sprintf("the log holds a %s at %v", f.Kind, f.At)
@@ -127,7 +123,7 @@ func formatLog(o Options, id Identity) (Position, error) {
 		return Position{}, err
 	}
 	var b wal.Batch
-	b.Add(RecordFormatted, id.encode())
+	b.Add(format.RecordFormatted, id.encode())
 	covers, err := log.Commit(&b)
 	return covers, errors.Join(err, log.Close())
 }
@@ -143,7 +139,7 @@ func clearLog(o Options) error {
 		return err
 	}
 	for _, name := range names {
-		if name == LockName {
+		if name == datadir.Lock {
 			continue
 		}
 		if err := o.FS.Remove(filepath.Join(dir, name)); err != nil {
@@ -162,12 +158,12 @@ func formatDatabase(o Options, id Identity, covers Position) error {
 		return errors.Join(err, db.Close())
 	}
 	err = db.Update(func(tx kv.Tx) error {
-		for _, b := range []kv.Bucket{BucketMeta, BucketVotes, BucketChunks, BucketInLog, BucketImages, BucketSections} {
+		for _, b := range []kv.Bucket{format.BucketMeta, format.BucketVotes, format.BucketChunks, format.BucketInLog, format.BucketImages, format.BucketSections} {
 			if err := tx.Clear(b); err != nil {
 				return err
 			}
 		}
-		if err := put(tx, BucketMeta, []byte(KeyIdentity), id.encode()); err != nil {
+		if err := put(tx, format.BucketMeta, []byte(format.KeyIdentity), id.encode()); err != nil {
 			return err
 		}
 		first := Checkpoint{Covers: covers, Head: o.Head, Pins: o.Bindings}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync/atomic"
 
+	"paxos/internal/folder/format"
 	"paxos/storage/kv"
 	"paxos/wal"
 )
@@ -25,8 +26,8 @@ type logFront struct {
 
 // open reads which chunks, and whether the head, refer to the log. readState has checked the head.
 func (f *logFront) open(tx kv.Tx, files *storeFiles) error {
-	head := []byte(KeyHead)
-	if value, inLog, _ := unsealed(BucketMeta, head, tx.Get(BucketMeta, head)); inLog {
+	head := []byte(format.KeyHead)
+	if value, inLog, _ := unsealed(format.BucketMeta, head, tx.Get(format.BucketMeta, head)); inLog {
 		v, err := decodeInLog(value)
 		if err != nil {
 			return files.damaged("%v", err)

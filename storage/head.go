@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"
@@ -29,7 +30,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 	if s.files.identity, err = readIdentityFile(o); err != nil {
 		return false, nil // Open reports this and the next errors
 	}
-	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, LockName)); err != nil {
+	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, datadir.Lock)); err != nil {
 		return false, nil
 	}
 	d := s.DB
@@ -55,7 +56,7 @@ func RepairHead(o Options, repair func(head []byte) error) (repaired bool, err e
 		return false, err
 	}
 	s.Notes.countRepair()
-	err = d.update("write the head again", func(tx kv.Tx) error { return put(tx, BucketMeta, []byte(KeyHead), head) })
+	err = d.update("write the head again", func(tx kv.Tx) error { return put(tx, format.BucketMeta, []byte(format.KeyHead), head) })
 	return err == nil, err
 }
 
@@ -71,8 +72,8 @@ func (d *Database) openDamagedHead(open kv.Opener) (head []byte, inLog bool, err
 		if d.last, err = d.files.readStateOnly(tx); err != nil {
 			return err
 		}
-		sealed := copyReadable(tx.Get(BucketMeta, []byte(KeyHead)))
-		if _, err := d.files.unseal(BucketMeta, []byte(KeyHead), sealed); !errors.Is(err, ErrCorrupt) {
+		sealed := copyReadable(tx.Get(format.BucketMeta, []byte(format.KeyHead)))
+		if _, err := d.files.unseal(format.BucketMeta, []byte(format.KeyHead), sealed); !errors.Is(err, ErrCorrupt) {
 			return err
 		}
 		head, inLog = headRemains(sealed, d.last.HeadLen)
@@ -97,7 +98,7 @@ func copyReadable(value []byte) []byte {
 
 // headRemains returns a head of the given length from its value in the database, or nil if that is not possible.
 func headRemains(sealed []byte, length uint64) (head []byte, inLog bool) {
-	if value, inLog, _ := unsealed(BucketMeta, []byte(KeyHead), sealed); inLog {
+	if value, inLog, _ := unsealed(format.BucketMeta, []byte(format.KeyHead), sealed); inLog {
 		v, err := decodeInLog(value)
 		around := uint64(len(v.Before) + len(v.After))
 		if err != nil || around > length {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -91,9 +92,9 @@ func TestAnUnreadablePageOfAHeadCostsOnlyItsOwnBytes(t *testing.T) {
 	must(t, err)
 	defer db.Close()
 	value := bytes.Repeat([]byte{1}, 1<<20)
-	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(BucketMeta, []byte(KeyHead), value) }))
+	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(format.BucketMeta, []byte(format.KeyHead), value) }))
 	must(t, db.View(func(tx kv.Tx) error {
-		mapped := tx.Get(BucketMeta, []byte(KeyHead))
+		mapped := tx.Get(format.BucketMeta, []byte(format.KeyHead))
 		must(t, os.Truncate(path, 1<<19))
 		if got := copyReadable(mapped); len(got) != len(value) || got[1<<18] != 1 || got[1<<19] != 0 {
 			t.Error("wrong bytes")

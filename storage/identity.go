@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/vfs"
 )
@@ -75,5 +76,5 @@ func (id Identity) check(want Identity, dir string) error {
 // no store, and an error that matches fs.ErrPermission if access is denied.
 func ReadIdentity(dir string) (Identity, error) {
 	id, err := readIdentityFile(Options{Dir: dir, FS: vfs.OS{}})
-	return id, Denied(err, dir)
+	return id, datadir.Denied(err, dir)
 }

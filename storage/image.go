@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -31,9 +31,6 @@ import (
 // MaxImageIndex is the highest index of an image. A list has at most 2^53-1 entries, and an index
 // is rounded up to a multiple of protocol.ChunkEntries if the list continues after it.
 const MaxImageIndex = 1<<53 - protocol.ChunkEntries
-
-// RestoredName is the name of the file that shows that a durable state machine was restored from an image of this store.
-const RestoredName = datadir.Restored
 
 // Image describes an image of the store. The zero Image means none.
 type Image struct {
@@ -72,11 +69,6 @@ type Piece struct {
 	Bytes  int    // size before encoding
 }
 
-// PieceKey returns the key of a piece of an image. Keys sort by generation and number.
-func PieceKey(generation, number uint32) []byte {
-	return NumberKey(uint64(generation)<<32 | uint64(number))
-}
-
 // pieceSum returns the contribution of a piece to Image.Sum. The sum does not depend on the
 // order of the pieces, so a fetched image is checked without reading its pieces again. The
 // contribution is not a CRC-32C, because an encoded piece ends with its own: a CRC-32C of both
@@ -92,7 +84,7 @@ func (d *Database) Images() Images { return d.images.current() }
 // ImagePiece returns a piece of an image, or nil if the image is not named any more.
 func (r *Reader) ImagePiece(generation, number uint32) (data []byte, err error) {
 	err = r.viewPart(Part{PartImage, uint64(generation)}, fmt.Sprintf("read piece %d of image %d", number, generation), func(tx kv.Tx) error {
-		if data, err = r.files.getLong(tx, nil, BucketImages, PieceKey(generation, number)); data != nil || err != nil {
+		if data, err = r.files.getLong(tx, nil, format.BucketImages, format.PieceKey(generation, number)); data != nil || err != nil {
 			return err
 		}
 		named, err := r.files.readImages(tx)
@@ -113,7 +105,7 @@ type ImageWriter struct {
 	image   Image
 	pending []Piece // not written yet
 	size    int     // size of pending, in bytes
-	digests []byte  // see DigestsPiece
+	digests []byte  // see format.DigestsPiece
 }
 
 // BeginImage starts a new image.
@@ -153,7 +145,7 @@ func (w *ImageWriter) flush(write func(kv.Tx) error) error {
 
 func (w *ImageWriter) writePending(tx kv.Tx) error {
 	for _, p := range w.pending {
-		if err := put(tx, BucketImages, PieceKey(w.image.Generation, p.Number), p.Data); err != nil {
+		if err := put(tx, format.BucketImages, format.PieceKey(w.image.Generation, p.Number), p.Data); err != nil {
 			return err
 		}
 	}
@@ -258,7 +250,7 @@ func (d *Database) dropSome() (more bool, err error) {
 	})
 	if err == nil && len(chunks)+len(pieces) > 0 {
 		err = d.update(doing, func(tx kv.Tx) error {
-			return errors.Join(d.deleteChunks(tx, chunks), deleteAll(tx, BucketImages, pieces))
+			return errors.Join(d.deleteChunks(tx, chunks), deleteAll(tx, format.BucketImages, pieces))
 		})
 	}
 	return len(chunks) == dropKeys || len(pieces) == dropKeys, err
@@ -276,7 +268,7 @@ func (d *Database) deleteChunks(tx kv.Tx, keys [][]byte) error {
 			return err
 		}
 	}
-	return deleteAll(tx, BucketChunks, keys)
+	return deleteAll(tx, format.BucketChunks, keys)
 }
 
 func deleteAll(tx kv.Tx, b kv.Bucket, keys [][]byte) error {
@@ -293,7 +285,7 @@ var errEnough = errors.New("enough")
 
 // write stores i under the key "images", in little-endian order.
 func (i Images) write(tx kv.Tx) error {
-	return put(tx, BucketMeta, []byte(KeyImages), appendFixed(nil, i))
+	return put(tx, format.BucketMeta, []byte(format.KeyImages), appendFixed(nil, i))
 }
 
 // DecodeNamedImages decodes the value of the key "images".
@@ -306,7 +298,7 @@ func DecodeNamedImages(value []byte) (i Images, err error) {
 
 // readImages reads the named images and checks them against the state.
 func (f *storeFiles) readImages(tx kv.Tx) (Images, error) {
-	data, err := f.get(tx, BucketMeta, []byte(KeyImages))
+	data, err := f.get(tx, format.BucketMeta, []byte(format.KeyImages))
 	if err != nil || data == nil {
 		return Images{}, err
 	}

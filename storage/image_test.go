@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -243,12 +244,12 @@ func TestAMissingPieceOfANamedImageIsDamage(t *testing.T) {
 	if data, err := w.store.Reader.ImagePiece(9, 0); data != nil || err != nil {
 		t.Errorf("an unknown image: %v, %v", data, err)
 	}
-	w.dbs.Damage(testDB, BucketImages, PieceKey(1, 1), lose)
+	w.dbs.Damage(testDB, format.BucketImages, format.PieceKey(1, 1), lose)
 	if _, err := w.store.Reader.ImagePiece(1, 1); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a lost piece: %v", err)
 	}
 	w.kill()
-	w.dbs.Damage(testDB, BucketMeta, []byte(KeyImages), flipLast)
+	w.dbs.Damage(testDB, format.BucketMeta, []byte(format.KeyImages), flipLast)
 	if _, err := w.open(false); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("a damaged list of images: %v", err)
 	}
@@ -326,7 +327,7 @@ type countedTx struct {
 
 func (t countedTx) Keys(b kv.Bucket, from []byte, do func([]byte) error) error {
 	return t.Tx.Keys(b, from, func(key []byte) error {
-		if b == BucketImages {
+		if b == format.BucketImages {
 			*t.visited++
 		}
 		return do(key)

@@ -5,6 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -120,7 +121,7 @@ func (set *imageSet) unneeded(tx kv.Tx, diskLow bool) (chunks, pieces [][]byte) 
 // chunksBelow returns the keys of the first chunks below kept that are not held, but no more than most.
 func (set *imageSet) chunksBelow(tx kv.Tx, kept uint64, most int, diskLow bool) (keys [][]byte) {
 	kept = set.firstHeldChunk(kept, diskLow)
-	_ = tx.Keys(BucketChunks, nil, func(key []byte) error {
+	_ = tx.Keys(format.BucketChunks, nil, func(key []byte) error {
 		if len(keys) == most || binary.BigEndian.Uint64(key) >= kept {
 			return errEnough
 		}
@@ -138,7 +139,7 @@ func (set *imageSet) unneededPieces(tx kv.Tx) (keys [][]byte) {
 		if g == named.Newest.Generation || g == named.Before.Generation || set.writing[g] || set.isHeld(g) {
 			continue
 		}
-		_ = tx.Keys(BucketImages, PieceKey(g, 0), func(key []byte) error {
+		_ = tx.Keys(format.BucketImages, format.PieceKey(g, 0), func(key []byte) error {
 			if len(keys) == dropKeys || binary.BigEndian.Uint32(key) != g {
 				return errEnough
 			}
@@ -154,7 +155,7 @@ func (set *imageSet) unneededPieces(tx kv.Tx) (keys [][]byte) {
 func generations(tx kv.Tx) (all []uint32) {
 	for from := uint32(0); ; {
 		found := false
-		_ = tx.Keys(BucketImages, PieceKey(from, 0), func(key []byte) error {
+		_ = tx.Keys(format.BucketImages, format.PieceKey(from, 0), func(key []byte) error {
 			all, found = append(all, binary.BigEndian.Uint32(key)), true
 			return errEnough
 		})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/wal"
@@ -160,9 +161,9 @@ func (r *Reader) lastReference() (last Position, err error) {
 				}
 			}
 		}
-		add(BucketMeta, []byte(KeyHead))
-		return tx.Keys(BucketInLog, nil, func(key []byte) error {
-			add(BucketChunks, key)
+		add(format.BucketMeta, []byte(format.KeyHead))
+		return tx.Keys(format.BucketInLog, nil, func(key []byte) error {
+			add(format.BucketChunks, key)
 			return nil
 		})
 	})

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/folder/skippable"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -33,7 +33,7 @@ func TestOnlyProvenDecisionsAreRestored(t *testing.T) {
 		r := newReplayedState()
 		r.Applied = 5
 		for _, rec := range c.records {
-			must(t, r.record(Position{}, skippable.Type, skippable.Append(nil, rec)))
+			must(t, r.record(Position{}, format.RecordFormatted, format.AppendSkippable(nil, rec)))
 		}
 		var got []string
 		for _, d := range r.done(wal.Report{}).Learned {

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
@@ -128,9 +129,9 @@ func TestAChunkIsReadIntoTheCallersBuffer(t *testing.T) {
 func TestMoreReferencesThanAChunkHasEntriesAreDamage(t *testing.T) {
 	s := newRandomSegment(t)
 	unseal := func(n int) ([]byte, error) {
-		v, key := s.spaced(n, 1, 0), NumberKey(0)
+		v, key := s.spaced(n, 1, 0), format.NumberKey(0)
 		value := v.encode()
-		return s.Unseal(BucketChunks, key, binary.LittleEndian.AppendUint32(value, inLogSum(BucketChunks, key, value)))
+		return s.Unseal(format.BucketChunks, key, binary.LittleEndian.AppendUint32(value, inLogSum(format.BucketChunks, key, value)))
 	}
 	if got, err := unseal(protocol.ChunkEntries); err != nil || !bytes.Equal(got, s.data[:protocol.ChunkEntries]) {
 		t.Errorf("one reference for each entry: %d bytes, %v", len(got), err)

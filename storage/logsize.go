@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/format"
 	"paxos/storage/kv"
 )
 
@@ -76,7 +77,7 @@ func (d *Database) MoveChunks(chunks []Chunk) error {
 	defer d.mu.Unlock()
 	err := d.update(fmt.Sprintf("move %d chunks out of the log", len(chunks)), func(tx kv.Tx) error {
 		for _, c := range chunks {
-			referred, err := d.front.references.drop(tx, d.files, NumberKey(c.Number))
+			referred, err := d.front.references.drop(tx, d.files, format.NumberKey(c.Number))
 			if err == nil && referred { // otherwise dropped in the meantime, because an image covers it
 				err = d.writeChunk(tx, c)
 			}

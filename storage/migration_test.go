@@ -3,6 +3,7 @@ package storage
 import (
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -19,11 +20,11 @@ func votesOfFormat1(votes ...*protocol.Voted) change {
 			must(t, err)
 			st.Votes, st.VotesSum = 0, 0
 			for _, v := range votes {
-				key, value := NumberKey(uint64(v.Vote.Instance)), v.AppendTo(nil)
-				must(t, put(tx, BucketVotes, key, value))
+				key, value := format.NumberKey(uint64(v.Vote.Instance)), v.AppendTo(nil)
+				must(t, put(tx, format.BucketVotes, key, value))
 				st.addVote(key, value)
 			}
-			return put(tx, BucketMeta, []byte(KeyState), st.encode())
+			return put(tx, format.BucketMeta, []byte(format.KeyState), st.encode())
 		}))
 		must(t, db.Close())
 	}

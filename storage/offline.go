@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"encoding/binary"
 	"fmt"
 
 	"paxos/protocol"
@@ -11,14 +10,6 @@ import (
 
 // This file is for tools that read a store's folder without opening the store (see package
 // inspect).
-
-// DecodeNumberKey decodes a key made by NumberKey.
-func DecodeNumberKey(key []byte) (uint64, error) {
-	if len(key) != 8 {
-		return 0, fmt.Errorf("key %x of %d bytes, not 8", key, len(key))
-	}
-	return binary.BigEndian.Uint64(key), nil
-}
 
 // StateRecord is the state record of a checkpoint: everything except the
 // votes, the head and the chunks.
@@ -93,32 +84,3 @@ func (r Replay) Record(at Position, typ uint8, payload []byte) error {
 
 // Done returns the resulting state.
 func (r Replay) Done(log wal.Report) Restored { return r.r.done(log) }
-
-// PieceCount counts the pieces of images and computes their checksums, in any order.
-type PieceCount struct{ found map[uint32]Image }
-
-// Add adds a piece and its key.
-func (c *PieceCount) Add(key, value []byte) error {
-	n, err := DecodeNumberKey(key)
-	if err != nil || IsDigestsKey(key) {
-		return err
-	}
-	if c.found == nil {
-		c.found = map[uint32]Image{}
-	}
-	i := c.found[uint32(n>>32)]
-	i.Pieces++
-	i.Sum += pieceSum(Piece{Number: uint32(n), Data: value})
-	c.found[uint32(n>>32)] = i
-	return nil
-}
-
-// Check returns an error if the pieces are not exactly those of the named images.
-func (c *PieceCount) Check(named Images) error {
-	for _, i := range []Image{named.Newest, named.Before} {
-		if found := c.found[i.Generation]; i.Generation != 0 && (found.Pieces != i.Pieces || found.Sum != i.Sum) {
-			return fmt.Errorf("image %d of the first %d entries has %d pieces instead of %d, or others", i.Generation, i.Index, found.Pieces, i.Pieces)
-		}
-	}
-	return nil
-}

@@ -14,6 +14,7 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -75,7 +76,6 @@ const (
 	IdentityName = datadir.Identity
 	DatabaseName = datadir.Database
 	LogName      = datadir.Log
-	LockName     = datadir.Lock
 )
 
 func (o Options) withDefaults() (Options, error) {
@@ -146,7 +146,7 @@ func openError(err error, dir string) error {
 	} else if errors.Is(classify(err), ErrCorrupt) && !strings.Contains(err.Error(), "paxos ") { // it names no command yet
 		err = fmt.Errorf("%w; %s", err, datadir.Remedy)
 	}
-	return fmt.Errorf("open store %s: %w", dir, Denied(wrapDiskFull(classify(err), dir), dir))
+	return fmt.Errorf("open store %s: %w", dir, datadir.Denied(wrapDiskFull(classify(err), dir), dir))
 }
 
 // open checks the folder and its identity, completes the log from its journal, and restores the state.
@@ -189,7 +189,7 @@ func (s *Store) lockFolder(o Options) error {
 		return err
 	}
 	var err error
-	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, LockName)); err != nil {
+	if s.lock, err = o.FS.Lock(filepath.Join(o.Dir, datadir.Lock)); err != nil {
 		return err
 	}
 	return refuseInterrupted(o) // a repair may have ended before the lock was taken
@@ -201,7 +201,7 @@ func (s *Store) identify(o Options) (err error) {
 	s.files.identity, err = readIdentityFile(o)
 	// Only on request: an empty folder may be a wiped store, which has lost its promises (rule 10).
 	if firstStart := errors.Is(err, ErrNotFormatted) && o.Init; firstStart {
-		s.files.identity, err = format(o, nil)
+		s.files.identity, err = formatStore(o, nil)
 	}
 	if err != nil {
 		return err
@@ -286,7 +286,7 @@ func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
 
 // checkIdentity returns an error unless the database has the identity of this store.
 func (f *storeFiles) checkIdentity(tx kv.Tx) error {
-	data, err := f.get(tx, BucketMeta, []byte(KeyIdentity))
+	data, err := f.get(tx, format.BucketMeta, []byte(format.KeyIdentity))
 	if err != nil {
 		return err
 	}
@@ -304,7 +304,7 @@ func (f *storeFiles) checkIdentity(tx kv.Tx) error {
 // readIdentityFile reads the identity file. A folder without it is not a store.
 func readIdentityFile(o Options) (Identity, error) {
 	path := filepath.Join(o.Dir, IdentityName)
-	data, err := readFile(o.FS, path, MaxIdentityBytes)
+	data, err := readFile(o.FS, path, format.MaxIdentityBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Identity{}, notFormattedError(o)
 	}
@@ -320,9 +320,6 @@ func readIdentityFile(o Options) (Identity, error) {
 	}
 	return id, nil
 }
-
-// MaxIdentityBytes is an upper bound for the size of the identity.
-const MaxIdentityBytes = 1 << 10
 
 // notFolderError returns the error for a store path that is a file.
 func notFolderError(o Options) error {
@@ -343,7 +340,7 @@ func notFormattedError(o Options) error {
 				ErrNotFormatted, o.Dir, part, IdentityName, datadir.NoIdentityRemedy, datadir.UnfinishedRemedy)
 		}
 	}
-	if slices.Contains(names, RepairName) { // Init would put an empty list in the place of the restored one
+	if slices.Contains(names, datadir.Repair) { // Init would put an empty list in the place of the restored one
 		return fmt.Errorf("%w in %s: 'paxos restore' or 'paxos repair' has not finished: if it was interrupted, run that command again", ErrNotFormatted, o.Dir)
 	}
 	return fmt.Errorf("%w in %s: %s: %s", ErrNotFormatted, o.Dir, found, datadir.NoStoreRemedy)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -151,9 +152,9 @@ func fresh(t *testing.T, w *world) {
 // repairing leaves the files of an interrupted repair in the directory.
 func repairing(names ...string) change {
 	return func(t *testing.T, w *world) {
-		must(t, w.fs.MkdirAll(filepath.Join(testDir, RepairName, RepairStoreName)))
+		must(t, w.fs.MkdirAll(filepath.Join(testDir, datadir.Repair, datadir.StagedName)))
 		for _, name := range names {
-			path := filepath.Join(testDir, RepairName, name)
+			path := filepath.Join(testDir, datadir.Repair, name)
 			file, err := w.fs.Create(path)
 			must(t, err)
 			must(t, errors.Join(file.Close(), w.fs.SyncDir(filepath.Dir(path))))
@@ -169,11 +170,13 @@ func freshList(t *testing.T, w *world) {
 
 func emptyFolder(t *testing.T, w *world) { must(t, w.fs.MkdirAll(testDir)) }
 
-func beginRestore(t *testing.T, w *world) { must(t, w.fs.MkdirAll(filepath.Join(testDir, RepairName))) }
+func beginRestore(t *testing.T, w *world) {
+	must(t, w.fs.MkdirAll(filepath.Join(testDir, datadir.Repair)))
+}
 
 // newIdentity is the identity file of a store that a
 // repair has created, relative to the repair's directory.
-var newIdentity = filepath.Join(RepairStoreName, IdentityName)
+var newIdentity = filepath.Join(datadir.StagedName, IdentityName)
 
 // TestRecoveryTable covers the table in docs/internals/storage.md. Each name starts with the row's number.
 func TestRecoveryTable(t *testing.T) {
@@ -199,7 +202,7 @@ func TestRecoveryTable(t *testing.T) {
 		{"3 identity and database lost, records in the log", young, changes(removeIdentity, removeDatabase), refused, refused, nil, "repair rebuild"},
 		{"4 identity lost, checkpoint in the database", old, removeIdentity, refused, refused, nil, "repair rebuild"},
 		{"4 identity and log lost, checkpoint in the database", old, changes(removeIdentity, removeLog), refused, refused, nil, "repair rebuild"},
-		{"4 identity lost, database damaged", old, changes(removeIdentity, removeLog, damageValue(BucketMeta, []byte(KeyState), flipLast)), refused, refused, nil, ""},
+		{"4 identity lost, database damaged", old, changes(removeIdentity, removeLog, damageValue(format.BucketMeta, []byte(format.KeyState), flipLast)), refused, refused, nil, ""},
 		{"5 identity damaged", old, flip(IdentityName, 20), refused, refused, ErrCorrupt, IdentityName},
 		{"5 identity empty", old, func(t *testing.T, w *world) { writeFile(t, w, IdentityName, nil) }, refused, refused, ErrCorrupt, IdentityName},
 		{"6 another cluster", old, rewriteIdentity(func(id *Identity) { id.Cluster = 8 }), refused, refused, ErrForeign, "cluster"},
@@ -208,25 +211,25 @@ func TestRecoveryTable(t *testing.T) {
 		{"6 another format", old, rewriteIdentity(func(id *Identity) { id.Version = 2 }), refused, refused, ErrForeign, "format 2"},
 		{"7 database missing", old, removeDatabase, refused, refused, ErrCorrupt, DatabaseName},
 		{"8 database of another store", old, rewriteIdentity(func(id *Identity) { id.Store = 77 }), refused, refused, ErrCorrupt, DatabaseName},
-		{"8 database without identity", old, damageValue(BucketMeta, []byte(KeyIdentity), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 identity in the database damaged", old, damageValue(BucketMeta, []byte(KeyIdentity), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 state damaged", old, damageValue(BucketMeta, []byte(KeyState), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 state lost", old, damageValue(BucketMeta, []byte(KeyState), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 head damaged", old, damageValue(BucketMeta, []byte(KeyHead), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 head lost", old, damageValue(BucketMeta, []byte(KeyHead), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 vote damaged", changes(old, votesOfFormat1(vote(5, 60))), damageValue(BucketVotes, NumberKey(60), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 vote lost", changes(old, votesOfFormat1(vote(5, 60))), damageValue(BucketVotes, NumberKey(60), lose), refused, refused, ErrCorrupt, DatabaseName},
+		{"8 database without identity", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), lose), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 identity in the database damaged", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), flipLast), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 state damaged", old, damageValue(format.BucketMeta, []byte(format.KeyState), flipLast), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 state lost", old, damageValue(format.BucketMeta, []byte(format.KeyState), lose), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 head damaged", old, damageValue(format.BucketMeta, []byte(format.KeyHead), flipLast), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 head lost", old, damageValue(format.BucketMeta, []byte(format.KeyHead), lose), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 vote damaged", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), flipLast), refused, refused, ErrCorrupt, DatabaseName},
+		{"9 vote lost", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), lose), refused, refused, ErrCorrupt, DatabaseName},
 		{"10 log missing, never checkpointed", young, removeLog, refused, refused, ErrCorrupt, LogName},
 		{"10 log missing, checkpointed", old, removeLog, refused, refused, ErrCorrupt, LogName},
 		{"11 log damaged before its end", young, flipRecord, refused, refused, ErrCorrupt, firstSegment},
 		{"12 all there", young, nothing, isRestored, isRestored, nil, ""},
 		{"12 all there, checkpointed", old, nothing, isRestored, isRestored, nil, ""},
 		{"13 never used", fresh, nothing, isNew, isNew, nil, ""},
-		{"19 an interrupted repair, the old store whole", old, repairing(RepairPlanName, newIdentity), refused, refused, ErrForeign, RepairName},
-		{"19 an interrupted repair, no identity", old, changes(removeIdentity, repairing(RepairPlanName, newIdentity)), refused, refused, ErrForeign, RepairName},
-		{"19 an interrupted repair, no store", emptyFolder, repairing(RepairPlanName, newIdentity), refused, refused, ErrForeign, RepairName},
+		{"19 an interrupted repair, the old store whole", old, repairing(datadir.PlanName, newIdentity), refused, refused, ErrForeign, datadir.Repair},
+		{"19 an interrupted repair, no identity", old, changes(removeIdentity, repairing(datadir.PlanName, newIdentity)), refused, refused, ErrForeign, datadir.Repair},
+		{"19 an interrupted repair, no store", emptyFolder, repairing(datadir.PlanName, newIdentity), refused, refused, ErrForeign, datadir.Repair},
 		{"12 a repair without a plan", old, repairing(newIdentity), isRestored, isRestored, nil, ""},
-		{"12 a repair that is done, but for its plan", old, repairing(RepairPlanName), isRestored, isRestored, nil, ""},
+		{"12 a repair that is done, but for its plan", old, repairing(datadir.PlanName), isRestored, isRestored, nil, ""},
 		{"13 never used, with the head of an empty list", freshList, nothing, isNew, isNew, nil, ""},
 		{"20 another state than a majority", old, diverged(1), refused, refused, ErrDiverged, datadir.DivergedFile},
 		{"12 an earlier store in the folder had another state", old, diverged(2), isRestored, isRestored, nil, ""},

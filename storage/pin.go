@@ -3,10 +3,8 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"paxos/internal/folder/datadir"
-	"paxos/protocol"
 	"paxos/storage/kv"
 )
 
@@ -48,36 +46,5 @@ func (d *Database) Pinned() bool {
 	return d.front.hasPins()
 }
 
-// PinAnswer is the answer of a running process to a connection to its inspect socket: one line of
-// JSON. The pin is held until the connection is closed, or until it blocks a transaction or keeps too much space.
-type PinAnswer struct {
-	Version int               `json:"version"` // PinVersion
-	Process int               `json:"pid"`
-	Store   string            `json:"store"`
-	Meta    []byte            `json:"meta"` // of the database; see package internal/folder/pages
-	Durable Position          `json:"durable"`
-	Applied protocol.Instance `json:"applied,omitempty"` // the process had applied at least this instance
-	Error   string            `json:"error,omitempty"`   // why the process did not pin the store
-}
-
-// PinVersion is the version of PinAnswer.
-const PinVersion = 1
-
 // SocketName is the name of the inspect socket of a running process, in the store's folder.
 const SocketName = datadir.Socket
-
-// maxSocketPath is a safe length for the path of a Unix socket.
-const maxSocketPath = 100
-
-// SocketPath returns a path for name in dir that is short enough for a socket address, whatever
-// the length of dir. The path is valid until done is called.
-func SocketPath(dir, name string) (path string, done func(), err error) {
-	if path = filepath.Join(dir, name); len(path) <= maxSocketPath {
-		return path, func() {}, nil
-	}
-	short, done, err := shortPath(dir)
-	if err != nil {
-		return "", nil, err
-	}
-	return filepath.Join(short, name), done, nil
-}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/vfs"
 )
 
@@ -13,7 +14,7 @@ func TestSocketPathIsShortWhateverTheFolder(t *testing.T) {
 	for _, length := range []int{1, 200} {
 		dir := filepath.Join(t.TempDir(), strings.Repeat("d", length))
 		must(t, vfs.OS{}.MkdirAll(dir))
-		path, done, err := SocketPath(dir, "a.sock")
+		path, done, err := datadir.SocketPath(dir, "a.sock")
 		must(t, err)
 		listener, err := net.Listen("unix", path)
 		must(t, err)

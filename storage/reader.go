@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -52,7 +53,7 @@ func (r *Reader) close() error {
 // may need 64 KiB more than its size. All of the buffer's capacity may be overwritten.
 func (r *Reader) ChunkInto(buffer []byte, number uint64) (data []byte, err error) {
 	err = r.viewPart(Part{PartChunk, number}, fmt.Sprintf("read chunk %d", number), func(tx kv.Tx) (err error) {
-		if data, err = r.files.getLong(tx, buffer, BucketChunks, NumberKey(number)); data != nil || err != nil {
+		if data, err = r.files.getLong(tx, buffer, format.BucketChunks, format.NumberKey(number)); data != nil || err != nil {
 			return err
 		}
 		st, err := r.files.readStateOnly(tx)

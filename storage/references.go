@@ -5,11 +5,12 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"paxos/internal/folder/format"
 	"paxos/storage/kv"
 )
 
 // references counts the chunks that refer to the log, by the first segment that each needs, in
-// ascending order. It mirrors BucketInLog, but its size does not depend on the number of chunks.
+// ascending order. It mirrors format.BucketInLog, but its size does not depend on the number of chunks.
 //
 // It changes within transactions. If one fails, the store ends, and no segment is dropped any more.
 type references []segmentChunks
@@ -52,16 +53,16 @@ func (r references) countBefore(limit uint64, most int) (n int) {
 // putChunk stores a chunk that refers to the log.
 func (r *references) putChunk(tx kv.Tx, key []byte, v *InLog) error {
 	r.add(v.first(), 1)
-	if err := put(tx, BucketInLog, key, binary.AppendUvarint(nil, v.first())); err != nil {
+	if err := put(tx, format.BucketInLog, key, binary.AppendUvarint(nil, v.first())); err != nil {
 		return err
 	}
-	return putInLog(tx, BucketChunks, key, v)
+	return putInLog(tx, format.BucketChunks, key, v)
 }
 
 // drop records that a chunk no longer refers to the log, and reports whether it did. The
 // caller replaces or deletes the chunk in the same transaction.
 func (r *references) drop(tx kv.Tx, files *storeFiles, key []byte) (referred bool, err error) {
-	sealed := tx.Get(BucketInLog, key)
+	sealed := tx.Get(format.BucketInLog, key)
 	if sealed == nil {
 		return false, nil
 	}
@@ -70,12 +71,12 @@ func (r *references) drop(tx kv.Tx, files *storeFiles, key []byte) (referred boo
 		return false, err
 	}
 	r.add(segment, -1)
-	return true, tx.Delete(BucketInLog, key)
+	return true, tx.Delete(format.BucketInLog, key)
 }
 
 // eachReference calls do for the chunks that refer to the log, in ascending order.
 func (f *storeFiles) eachReference(tx kv.Tx, do func(chunk, segment uint64) error) error {
-	return tx.Each(BucketInLog, nil, func(key, sealed []byte) error {
+	return tx.Each(format.BucketInLog, nil, func(key, sealed []byte) error {
 		chunk, segment, err := f.decodeReference(key, sealed)
 		if err != nil {
 			return err
@@ -84,13 +85,13 @@ func (f *storeFiles) eachReference(tx kv.Tx, do func(chunk, segment uint64) erro
 	})
 }
 
-// decodeReference checks and decodes an item of BucketInLog.
+// decodeReference checks and decodes an item of format.BucketInLog.
 func (f *storeFiles) decodeReference(key, sealed []byte) (chunk, segment uint64, err error) {
-	value, err := f.unseal(BucketInLog, key, sealed)
+	value, err := f.unseal(format.BucketInLog, key, sealed)
 	if err != nil {
 		return 0, 0, err
 	}
-	chunk, err = DecodeNumberKey(key)
+	chunk, err = format.DecodeNumberKey(key)
 	segment, n := binary.Uvarint(value)
 	if err != nil || n != len(value) || segment == 0 {
 		return 0, 0, f.damaged("chunk %x refers to a segment %x of the log", key, value)

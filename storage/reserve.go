@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/vfs"
 )
@@ -34,7 +35,7 @@ func Reserve(o Options) (protocol.StoreID, error) {
 
 // readReserved returns the identity that is reserved for o.Want, or ErrNotFormatted.
 func readReserved(o Options) (Identity, error) {
-	data, err := readFile(o.FS, filepath.Join(o.Dir, datadir.Reserved), MaxIdentityBytes)
+	data, err := readFile(o.FS, filepath.Join(o.Dir, datadir.Reserved), format.MaxIdentityBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Identity{}, err
 	}

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"paxos/internal/folder/skippable"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -70,8 +70,8 @@ func (r *replayedState) checkpoint(st state, head []byte) {
 
 // record applies one record of the log. It does not retain payload.
 func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error {
-	typ, payload = skippable.Unwrap(typ, payload)
-	if typ == RecordFormatted {
+	typ, payload = format.UnwrapSkippable(typ, payload)
+	if typ == format.RecordFormatted {
 		return nil
 	}
 	if !protocol.RecordType(typ).Known() { // not damage: its checksum was verified

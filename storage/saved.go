@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -36,7 +38,7 @@ func OpenSaved(o Options) (*Saved, error) {
 	}
 	s, err := openSaved(o)
 	if err != nil {
-		return nil, fmt.Errorf("read the checkpoint in %s: %w", o.Dir, Denied(classify(err), o.Dir))
+		return nil, fmt.Errorf("read the checkpoint in %s: %w", o.Dir, datadir.Denied(classify(err), o.Dir))
 	}
 	return s, nil
 }
@@ -159,7 +161,7 @@ func (s *Saved) CombineChunk(n uint64, others []*Saved) []byte {
 // chunkInLog returns the references of a chunk, or none if it is not in the log or they cannot be read.
 func (s *Saved) chunkInLog(n uint64) (v InLog) {
 	err := s.db.reader.view("read the references of a chunk", func(tx kv.Tx) (err error) {
-		if value, inLog, _ := unsealed(BucketChunks, NumberKey(n), tx.Get(BucketChunks, NumberKey(n))); inLog {
+		if value, inLog, _ := unsealed(format.BucketChunks, format.NumberKey(n), tx.Get(format.BucketChunks, format.NumberKey(n))); inLog {
 			v, err = decodeInLog(slices.Clone(value))
 		}
 		return err

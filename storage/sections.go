@@ -8,6 +8,7 @@ import (
 
 	"paxos/internal/base/scratch"
 	"paxos/internal/core/section"
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -53,29 +54,29 @@ func (c *Chunk) index() section.Index {
 
 // writeIndex replaces the index of a chunk that is being written.
 func (d *Database) writeIndex(tx kv.Tx, c Chunk) error {
-	key := NumberKey(c.Number)
+	key := format.NumberKey(c.Number)
 	if d.indexing.Load() {
 		if index := c.index(); index != nil {
-			return put(tx, BucketSections, key, index)
+			return put(tx, format.BucketSections, key, index)
 		}
 	}
-	if tx.Get(BucketSections, key) == nil {
+	if tx.Get(format.BucketSections, key) == nil {
 		return nil
 	}
-	return tx.Delete(BucketSections, key)
+	return tx.Delete(format.BucketSections, key)
 }
 
 // deleteIndexes deletes the indexes up to the key last. These include any whose chunks an earlier release has deleted.
 func deleteIndexes(tx kv.Tx, last []byte) error {
 	var keys [][]byte
-	_ = tx.Keys(BucketSections, nil, func(key []byte) error {
+	_ = tx.Keys(format.BucketSections, nil, func(key []byte) error {
 		if bytes.Compare(key, last) > 0 {
 			return errEnough
 		}
 		keys = append(keys, bytes.Clone(key))
 		return nil
 	})
-	return deleteAll(tx, BucketSections, keys)
+	return deleteAll(tx, format.BucketSections, keys)
 }
 
 var sectionBuffers scratch.Pool[section.Buffer]
@@ -117,19 +118,19 @@ var errNoSection = errors.New("no such section")
 
 // loadSections copies the stored bytes of sections to a buffer. It checks the index, but not these bytes.
 func (r *Reader) loadSections(tx kv.Tx, at section.Place, buffer *section.Buffer) (section.Location, error) {
-	key := NumberKey(at.Chunk)
-	index, err := r.files.get(tx, BucketSections, key)
+	key := format.NumberKey(at.Chunk)
+	index, err := r.files.get(tx, format.BucketSections, key)
 	place, ok := section.Index(index).Find(at)
 	if err != nil || !ok {
 		return place, errNoSection
 	}
 	return place, buffer.Load(func(dst []byte) ([]byte, error) {
-		sealed := tx.Get(BucketChunks, key)
-		// References into the log are shorter than their data (minMeanRef). That saves the lookup in BucketInLog.
+		sealed := tx.Get(format.BucketChunks, key)
+		// References into the log are shorter than their data (minMeanRef). That saves the lookup in format.BucketInLog.
 		if len(sealed) >= place.End {
 			return kv.AppendPart(tx, dst, sealed[place.Offset:][:place.Bytes])
 		}
-		value, inLog, err := unsealed(BucketChunks, key, sealed)
+		value, inLog, err := unsealed(format.BucketChunks, key, sealed)
 		if err != nil || !inLog {
 			return nil, errNoSection
 		}
@@ -168,7 +169,7 @@ func (d *Database) EnsureIndexes(numbers []uint64) error {
 	}
 	return d.update(fmt.Sprintf("write the indexes of %d chunks", len(made)), func(tx kv.Tx) error {
 		for _, m := range made {
-			if err := put(tx, BucketSections, NumberKey(m.number), m.index); err != nil {
+			if err := put(tx, format.BucketSections, format.NumberKey(m.number), m.index); err != nil {
 				return err
 			}
 		}
@@ -183,7 +184,7 @@ func (d *Database) needsIndex(number uint64) bool {
 	}
 	// A write that meets a damaged page ends the store. This read checks the same pages.
 	err := d.reader.tryView(func(tx kv.Tx) error {
-		return tx.Keys(BucketSections, NumberKey(number), func([]byte) error { return errEnough })
+		return tx.Keys(format.BucketSections, format.NumberKey(number), func([]byte) error { return errEnough })
 	})
 	return err == nil || errors.Is(err, errEnough)
 }
@@ -196,12 +197,12 @@ func (d *Database) checkIndexes() error {
 	// Indexes do not refer to the log. With tryView, each drop of its front would wait for this long read.
 	err := d.reader.viewAgain(func(tx kv.Tx) error {
 		var previous []byte
-		return tx.Each(BucketSections, nil, func(key, sealed []byte) error {
-			if _, err := DecodeNumberKey(key); err != nil || bytes.Compare(previous, key) >= 0 {
-				return fmt.Errorf("%w: %s: bucket %s has key %x after %x", kv.ErrCorrupt, d.files.dbPath, BucketSections, key, previous)
+		return tx.Each(format.BucketSections, nil, func(key, sealed []byte) error {
+			if _, err := format.DecodeNumberKey(key); err != nil || bytes.Compare(previous, key) >= 0 {
+				return fmt.Errorf("%w: %s: bucket %s has key %x after %x", kv.ErrCorrupt, d.files.dbPath, format.BucketSections, key, previous)
 			}
 			previous = key
-			if _, err := d.files.unseal(BucketSections, key, sealed); err != nil {
+			if _, err := d.files.unseal(format.BucketSections, key, sealed); err != nil {
 				damaged = append(damaged, bytes.Clone(key))
 				damage = err
 			}
@@ -211,7 +212,7 @@ func (d *Database) checkIndexes() error {
 	if err != nil || damage == nil {
 		return d.reader.partError(Part{Kind: PartCheckpoint}, doing, err)
 	}
-	err = d.write("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, BucketSections, damaged) })
+	err = d.write("delete damaged indexes", func(tx kv.Tx) error { return deleteAll(tx, format.BucketSections, damaged) })
 	if err != nil || d.reader.onDamage == nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paxos/internal/core/section"
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -83,7 +84,7 @@ func (w *world) wantReadable(t *testing.T, when string, want ...uint64) {
 
 func (w *world) indexes(t *testing.T) (n int) {
 	must(t, w.store.Reader.db.View(func(tx kv.Tx) error {
-		return tx.Keys(BucketSections, nil, func([]byte) error { n++; return nil })
+		return tx.Keys(format.BucketSections, nil, func([]byte) error { n++; return nil })
 	}))
 	return n
 }
@@ -131,7 +132,7 @@ func TestADamagedSectionIsLeftToTheReadOfTheChunk(t *testing.T) {
 	must(t, err)
 	flipRecord(t, w)
 	for _, n := range []uint64{1, 2} {
-		damageValue(BucketChunks, NumberKey(n), func(b []byte) []byte { b[len(b)/2] ^= 4; return b })(t, w)
+		damageValue(format.BucketChunks, format.NumberKey(n), func(b []byte) []byte { b[len(b)/2] ^= 4; return b })(t, w)
 	}
 	w.wantReadable(t, "after the damage")
 	for n := range uint64(3) {
@@ -156,7 +157,7 @@ func TestADamagedIndexIsReportedAndMadeAgain(t *testing.T) {
 	found := new([]*Damage)
 	_, err := w.openRepairing(found)
 	must(t, err)
-	damageValue(BucketSections, NumberKey(1), func(b []byte) []byte { b[4] ^= 1; return b })(t, w) // a count, which no section checks
+	damageValue(format.BucketSections, format.NumberKey(1), func(b []byte) []byte { b[4] ^= 1; return b })(t, w) // a count, which no section checks
 	w.wantReadable(t, "after the damage", 0, 2)
 	if err := w.store.DB.CheckCheckpoint(); !IsDamage(err) || len(*found) != 1 || (*found)[0].Structure {
 		t.Fatalf("%v, reported: %+v", err, *found)
@@ -198,8 +199,8 @@ func TestIndexesThatAnEarlierReleaseHasLeftDoNoHarm(t *testing.T) {
 	w := indexing(opened1(t))
 	withSections(t, w)
 	must(t, w.store.Reader.db.Update(func(tx kv.Tx) error {
-		must(t, tx.Delete(BucketChunks, NumberKey(1)))
-		return put(tx, BucketChunks, NumberKey(2), textChunk(2, list.Encoding{Whole: true}).Data)
+		must(t, tx.Delete(format.BucketChunks, format.NumberKey(1)))
+		return put(tx, format.BucketChunks, format.NumberKey(2), textChunk(2, list.Encoding{Whole: true}).Data)
 	}))
 	w.wantReadable(t, "after the upgrade", 0)
 	c := w.freeze(32)

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"sync/atomic"
 
-	"paxos/internal/core/logged"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -90,7 +90,7 @@ func (s *Store) check(b *Batch) error {
 func (s *Store) commitAll(records []protocol.Record) error {
 	var b Batch
 	for _, rec := range records {
-		if full := b.Len() > 0 && int64(b.Bytes()+logged.Bytes(rec)) > s.MaxBatchBytes(); full {
+		if full := b.Len() > 0 && int64(b.Bytes()+format.RecordBytes(rec)) > s.MaxBatchBytes(); full {
 			if err := s.Commit(&b); err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/vfs"
 )
@@ -197,7 +198,7 @@ func TestAChunkThatTheHeadNeedsMayNotBeMissing(t *testing.T) {
 	if data, err := w.store.Chunk(2); data != nil || err != nil {
 		t.Errorf("chunk 2: %q, %v", data, err)
 	}
-	w.dbs.Damage(testDB, BucketChunks, NumberKey(1), lose)
+	w.dbs.Damage(testDB, format.BucketChunks, format.NumberKey(1), lose)
 	if _, err := w.store.Chunk(1); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "chunk 1") {
 		t.Errorf("chunk 1: %v", err)
 	}
@@ -316,7 +317,7 @@ func TestTheFirstErrorIsTheOne(t *testing.T) {
 func TestAnUnreadableChunkEndsTheStore(t *testing.T) {
 	w := opened1(t)
 	must(t, w.putChunks(1, 2))
-	w.dbs.Damage(testDB, BucketChunks, NumberKey(1), flipLast)
+	w.dbs.Damage(testDB, format.BucketChunks, format.NumberKey(1), flipLast)
 	_, first := w.store.Chunk(1)
 	if !errors.Is(first, ErrCorrupt) || !strings.Contains(first.Error(), DatabaseName) {
 		t.Errorf("chunk 1: %v", first)

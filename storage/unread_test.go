@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/baddisk"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
@@ -254,11 +255,11 @@ func TestAViewIsRepeatedAfterAPassingFault(t *testing.T) {
 }
 
 func TestAnUnreadableImageIsShedOnlyForAnIntactReplacement(t *testing.T) {
-	for _, bucket := range []kv.Bucket{BucketImages, BucketChunks} {
+	for _, bucket := range []kv.Bucket{format.BucketImages, format.BucketChunks} {
 		w, _ := withChunks(t)
-		key := PieceKey(w.finishImage(t, 2*protocol.ChunkEntries).Generation, 0)
-		if bucket == BucketChunks {
-			key = NumberKey(2)
+		key := format.PieceKey(w.finishImage(t, 2*protocol.ChunkEntries).Generation, 0)
+		if bucket == format.BucketChunks {
+			key = format.NumberKey(2)
 		}
 		newest := Part{PartImage, uint64(w.finishImage(t, 3*protocol.ChunkEntries).Generation)}
 		for _, intact := range []bool{false, true} {
@@ -288,11 +289,11 @@ func TestAStoreIsRefusedWithoutItsJournalBeforeItsDatabaseIsRead(t *testing.T) {
 }
 
 func TestTheCheckOfAnImageCoversItsPiecesAndDigests(t *testing.T) {
-	for _, number := range []uint32{0, DigestsPiece} {
+	for _, number := range []uint32{0, format.DigestsPiece} {
 		w, _ := withChunks(t)
 		image := w.finishImage(t, 3*protocol.ChunkEntries+1) // of several pieces
 		for _, intact := range []bool{false, true} {
-			damageValue(BucketImages, PieceKey(image.Generation, number), flipLast)(t, w)
+			damageValue(format.BucketImages, format.PieceKey(image.Generation, number), flipLast)(t, w)
 			if err := w.store.DB.Check(Part{PartImage, uint64(image.Generation)}); (err == nil) != intact {
 				t.Errorf("piece %d intact: %t; %v", number, intact, err)
 			}

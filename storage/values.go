@@ -5,42 +5,10 @@ import (
 	"fmt"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
-
-// Buckets of the database. Each value is followed by its checksum.
-//
-// The layouts are in list/chunk.go for a chunk, or inlog.go if it refers to the log; in references.go for
-// BucketInLog; in image.go for a piece, and digests.go for the digests under an image's highest number;
-// and in internal/core/section/index.go for an index.
-const (
-	BucketMeta   kv.Bucket = "meta"   // the keys below
-	BucketVotes  kv.Bucket = "votes"  // instance -> vote; only in format 1
-	BucketChunks kv.Bucket = "chunks" // number -> chunk
-	BucketInLog  kv.Bucket = "in log" // number of a chunk that refers to the log -> first segment
-	BucketImages kv.Bucket = "images" // generation and number -> piece
-
-	BucketSections kv.Bucket = "sections" // number of a chunk -> its index; see sections.go
-)
-
-// Keys of the bucket meta.
-const (
-	// KeyIdentity has the same text as the file "identity"; see identity.go.
-	KeyIdentity = "identity"
-	// KeyState has the promise, the round, the applied instance, the bindings, the position at
-	// which the replay of the log begins, and whether the store is recovering; see state.go.
-	KeyState = "state"
-	// KeyHead has the head of the list; see list/head.go, or inlog.go if it refers to the log.
-	KeyHead = "head"
-	// KeyImages names the newest two images and the first chunk that is kept; see image.go.
-	// It is missing until there is an image or a trim.
-	KeyImages = "images"
-)
-
-// NumberKey returns the key of a vote's instance or a chunk's number. It is big-endian, so that
-// keys sort by number.
-func NumberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 const sumBytes = 4
 
@@ -115,7 +83,7 @@ func (f *storeFiles) readState(tx kv.Tx) (st state, head []byte, err error) {
 	if st, err = f.readStateOnly(tx); err != nil {
 		return state{}, nil, err
 	}
-	if head, err = f.get(tx, BucketMeta, []byte(KeyHead)); err != nil {
+	if head, err = f.get(tx, format.BucketMeta, []byte(format.KeyHead)); err != nil {
 		return state{}, nil, err
 	}
 	if err := st.checkHead(head); err != nil {
@@ -126,7 +94,7 @@ func (f *storeFiles) readState(tx kv.Tx) (st state, head []byte, err error) {
 
 // readStateOnly returns the state without reading the head.
 func (f *storeFiles) readStateOnly(tx kv.Tx) (state, error) {
-	data, err := f.get(tx, BucketMeta, []byte(KeyState))
+	data, err := f.get(tx, format.BucketMeta, []byte(format.KeyState))
 	if err != nil {
 		return state{}, err
 	}
@@ -143,8 +111,8 @@ func (f *storeFiles) readStateOnly(tx kv.Tx) (state, error) {
 // readVotes calls do for every vote in ascending order, and checks the votes against st.
 func (f *storeFiles) readVotes(tx kv.Tx, st *state, do func(protocol.Vote) error) error {
 	var found state
-	err := tx.Each(BucketVotes, nil, func(key, sealed []byte) error {
-		value, err := f.unseal(BucketVotes, key, sealed)
+	err := tx.Each(format.BucketVotes, nil, func(key, sealed []byte) error {
+		value, err := f.unseal(format.BucketVotes, key, sealed)
 		if err != nil {
 			return err
 		}

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/system"
-	"paxos/storage"
 )
 
 // What root creates in the folder of a service must belong to the service.
@@ -26,7 +26,7 @@ func TestRootKeepsTheOwnerOfAFolder(t *testing.T) {
 	server := program(t, files, "server", "--cluster", cluster, "--node", address, "--data-dir", dir, "--init", "--reserve", "0")
 	given(t, "", "append", cluster, "7", "--timeout", "180")
 	server.stopCleanly()
-	ok(t, os.Remove(filepath.Join(dir, storage.LockName)))
+	ok(t, os.Remove(filepath.Join(dir, datadir.Lock)))
 	given(t, "", "backup", dir, backup)
 	given(t, "", "member", "move", dir, freeAddress(t))
 	given(t, "", "restore", backup, restored, "--node", address, "--new-cluster", "--yes")
@@ -39,8 +39,8 @@ func TestRootKeepsTheOwnerOfAFolder(t *testing.T) {
 	}))
 
 	// The service must not gain a file of root by linking to it.
-	ok(t, os.Remove(filepath.Join(restored, storage.LockName)))
-	ok(t, os.Symlink(cluster, filepath.Join(restored, storage.LockName)))
+	ok(t, os.Remove(filepath.Join(restored, datadir.Lock)))
+	ok(t, os.Symlink(cluster, filepath.Join(restored, datadir.Lock)))
 	given(t, "", "repair", "cut-tail", restored, "--dry-run")
 	info, err := os.Stat(cluster)
 	ok(t, err)

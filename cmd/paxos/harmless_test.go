@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/recovery"
 	"paxos/list"
@@ -50,7 +51,7 @@ func TestExportAndBackupKeepNoNodeFromStarting(t *testing.T) {
 	for _, args := range [][]string{{"export", "DIR"}, {"backup", "DIR", "-"}} {
 		dir := makeStore(t)
 		args[1] = dir
-		lock := filepath.Join(dir, storage.LockName)
+		lock := filepath.Join(dir, datadir.Lock)
 		ok(t, os.Remove(lock))
 		started := false
 		code, _, stderr := paged(t, func() {
@@ -96,7 +97,7 @@ func TestReadersAndTheSourcesOfARepairNeedOnlyTheRightToRead(t *testing.T) {
 	makeStoreOf(t, source, protocol.RoleServer, list.Options{Members: members})
 	makeStoreOf(t, target, protocol.RoleServer, list.Options{Members: members})
 	copied := filepath.Join(top, "copy")
-	ok(t, errors.Join(os.CopyFS(copied, os.DirFS(source)), os.Remove(filepath.Join(copied, storage.LockName))))
+	ok(t, errors.Join(os.CopyFS(copied, os.DirFS(source)), os.Remove(filepath.Join(copied, datadir.Lock))))
 	asOwner(t, top)
 	withoutWriting(t, source)
 	withoutWriting(t, copied)
@@ -123,7 +124,7 @@ func TestReadersAndTheSourcesOfARepairNeedOnlyTheRightToRead(t *testing.T) {
 // The socket admits only its owner, and outlives a killed process.
 func TestAnotherUserCanInspectAKilledNode(t *testing.T) {
 	dir := makeStore(t)
-	path, done, err := storage.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, storage.SocketName)
 	ok(t, err)
 	defer done()
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/storage"
 	"paxos/vfs"
@@ -30,7 +31,7 @@ func readMarker(dir string) (marker, error) {
 	if err != nil {
 		return marker{}, err
 	}
-	m := marker{path: filepath.Join(dir, storage.RestoredName), content: bytes.Repeat(fmt.Appendln(nil, uint64(identity.Store)), 2)}
+	m := marker{path: filepath.Join(dir, datadir.Restored), content: bytes.Repeat(fmt.Appendln(nil, uint64(identity.Store)), 2)}
 	found, err := diskread.ReadFile(vfs.OS{}, m.path, vfs.BlockBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, nil
@@ -66,7 +67,7 @@ func (r *Reader) markRestored() error {
 // The call does not follow Restore at once, because a power failure may yet undo the end of that.
 func (r *Reader) unmarkRestored() {
 	if r.usesMarker() && r.positioned {
-		_ = vfs.OS{}.Remove(filepath.Join(r.dir, storage.RestoredName)) // one that stays errs on the safe side
+		_ = vfs.OS{}.Remove(filepath.Join(r.dir, datadir.Restored)) // one that stays errs on the safe side
 	}
 }
 

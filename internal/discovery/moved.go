@@ -37,7 +37,7 @@ type move struct {
 // readMove reads whether the store is recorded to have moved,
 // and checks that it is started at the recorded address.
 func (p *Identity) readMove(o Options) error {
-	address, err := storage.ReadMoved(o.Dir)
+	address, err := ReadMoved(o.Dir)
 	if err != nil || address == "" {
 		return err
 	}
@@ -153,7 +153,7 @@ func (t *Tracker) ForgetMove() error {
 	for _, m := range t.node.Status().Members {
 		if t.identity.Moved && m.ID == t.identity.ID && m.Address == t.identity.Self {
 			t.identity.Moved = false
-			return storage.RemoveMoved(t.dir)
+			return RemoveMoved(t.dir)
 		}
 	}
 	return nil

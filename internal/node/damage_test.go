@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/node/meter"
 	"paxos/protocol"
 	"paxos/storage"
@@ -169,7 +170,7 @@ func withChunks(t *testing.T, servers int) (*manualCluster, []string) {
 // flipChunk flips a bit of a chunk in the database.
 func (h *manualHost) flipChunk(number uint64) {
 	flip := func(value []byte) []byte { value[0] ^= 1; return value }
-	if !h.db.Damage("store/"+storage.DatabaseName, storage.BucketChunks, storage.NumberKey(number), flip) {
+	if !h.db.Damage("store/"+storage.DatabaseName, format.BucketChunks, format.NumberKey(number), flip) {
 		h.w.t.Fatalf("%v has no chunk %d", h.peer, number)
 	}
 }

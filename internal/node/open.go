@@ -9,6 +9,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/core/version"
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/internal/node/compare"
 	"paxos/internal/node/cores"
 	"paxos/internal/node/features"
@@ -126,7 +127,7 @@ func intactImage(store *storage.Store, damage *repair.Queue) machine.Image {
 	if damage.Has(storage.Part{Kind: storage.PartImage, Number: uint64(generation)}) {
 		return machine.Image{}
 	}
-	digests, _ := store.Reader.ImagePiece(generation, storage.DigestsPiece) // the store reports an error itself
+	digests, _ := store.Reader.ImagePiece(generation, format.DigestsPiece) // the store reports an error itself
 	return machine.Image{Generation: generation, Digests: digests}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paxos/inspect"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -324,7 +325,7 @@ func TestANewClusterWithAnImageThatIsInterruptedIsFinished(t *testing.T) {
 		}
 		id, err := storage.ReadIdentity(dir)
 		must(t, err)
-		switch decided := exists(filepath.Join(dir, storage.RepairName, storage.RepairPlanName)); {
+		switch decided := exists(filepath.Join(dir, datadir.Repair, datadir.PlanName)); {
 		case id.Cluster == newCluster:
 		case decided:
 			if _, _, err := open(dir, identity(2), false); !errors.Is(err, storage.ErrForeign) {
@@ -335,7 +336,7 @@ func TestANewClusterWithAnImageThatIsInterruptedIsFinished(t *testing.T) {
 				t.Errorf("step %d: the old store has %d entries", crash, count)
 			}
 		}
-		if id.Cluster == oldCluster || exists(filepath.Join(dir, storage.RepairName, storage.RepairPlanName)) {
+		if id.Cluster == oldCluster || exists(filepath.Join(dir, datadir.Repair, datadir.PlanName)) {
 			must(t, begin(func(string) error { return nil }))
 		}
 		if count, _ := machine(t, dir); count != 1200 {

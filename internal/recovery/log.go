@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"paxos/inspect"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
@@ -62,7 +63,7 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	var err error
 	l.Report, err = wal.Check(o, s.Covers(), nil)
 	if err != nil && !errors.As(err, &l.Damage) {
-		return l, storage.Denied(err, s.dir)
+		return l, datadir.Denied(err, s.dir)
 	}
 	if l.Damage != nil && l.Damage.File < wal.SegmentPath(o.Dir, s.Covers().Segment) { // the names sort like the numbers
 		l.Gap, l.Damage = l.Damage, nil

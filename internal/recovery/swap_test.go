@@ -82,8 +82,8 @@ func TestASwapThatIsInterruptedAnywhereIsFinishedByTheNextOne(t *testing.T) {
 func TestAPlanThatWasNotRenamedDoesNotCount(t *testing.T) {
 	dir := t.TempDir()
 	old := makeStore(t, dir, 2, 12, vote(3, 13), vote(3, 14))
-	must(t, os.Mkdir(filepath.Join(dir, storage.RepairName), 0o755))
-	must(t, os.WriteFile(filepath.Join(dir, storage.RepairName, storage.RepairPlanName+".new"), []byte("{}"), 0o644))
+	must(t, os.Mkdir(filepath.Join(dir, datadir.Repair), 0o755))
+	must(t, os.WriteFile(filepath.Join(dir, datadir.Repair, datadir.PlanName+".new"), []byte("{}"), 0o644))
 	must(t, os.WriteFile(filepath.Join(dir, "something-else"), []byte("of no store"), 0o644))
 	checkBetween(t, 0, dir)
 	finish(t, dir)
@@ -95,7 +95,7 @@ func checkBetween(t *testing.T, crash int, dir string) {
 	t.Helper()
 	id, err := storage.ReadIdentity(dir)
 	must(t, err) // the old one or the new one, always
-	decided := exists(filepath.Join(dir, storage.RepairName, storage.RepairPlanName))
+	decided := exists(filepath.Join(dir, datadir.Repair, datadir.PlanName))
 	if decided && id.ID == 2 {
 		if _, err := OpenStopped(dir); !errors.Is(err, storage.ErrForeign) || verify(t, dir) == 0 {
 			t.Errorf("step %d: a backup or verify accepts the folder: %v", crash, err)
@@ -128,7 +128,7 @@ func TestAFolderThatWasEmptyIsNotFormattedWhileARepairIsToBeFinished(t *testing.
 		if !swapUntil(t, dir, crash) {
 			return
 		}
-		decided := exists(filepath.Join(dir, storage.RepairName, storage.RepairPlanName))
+		decided := exists(filepath.Join(dir, datadir.Repair, datadir.PlanName))
 		s, _, err := open(dir, identity(2), true)
 		if decided != errors.Is(err, storage.ErrForeign) {
 			t.Errorf("step %d: there is a plan: %v, a server with --init gets %v", crash, decided, err)
@@ -187,7 +187,7 @@ func checkSwapped(t *testing.T, dir string, old storage.Identity) {
 	if !exists(filepath.Join(dir, "something-else")) {
 		t.Error("a file that does not belong to a store was moved; if that were impossible, the swap would never end")
 	}
-	if _, err := os.Stat(filepath.Join(dir, storage.RepairName)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(dir, datadir.Repair)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the repair directory: %v", err)
 	}
 }
@@ -220,7 +220,7 @@ func TestWhatAnInterruptedSwapMovedIsSyncedBeforeAnythingElse(t *testing.T) {
 	_, err := f.Finish()
 	must(t, err)
 	var moved []string
-	for _, folder := range []string{"", storage.RepairName, storage.RepairName + "/" + storage.RepairStoreName, datadir.BeforePrefix + "19700101T000000.001Z"} {
+	for _, folder := range []string{"", datadir.Repair, datadir.Repair + "/" + datadir.StagedName, datadir.BeforePrefix + "19700101T000000.001Z"} {
 		moved = append(moved, "sync "+filepath.Join(dir, folder))
 	}
 	if !slices.Equal(steps[:len(moved)], moved) {
@@ -321,8 +321,8 @@ func TestAPlanThatIsNoneIsRefused(t *testing.T) {
 	for i, text := range []string{"", "{}", `{"before":"x"}`, `{"before":"before-../../etc"}`} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			f := take(t, t.TempDir())
-			must(t, os.MkdirAll(filepath.Join(f.dir, storage.RepairName), 0o755))
-			must(t, os.WriteFile(filepath.Join(f.dir, storage.RepairName, storage.RepairPlanName), []byte(text), 0o644))
+			must(t, os.MkdirAll(filepath.Join(f.dir, datadir.Repair), 0o755))
+			must(t, os.WriteFile(filepath.Join(f.dir, datadir.Repair, datadir.PlanName), []byte(text), 0o644))
 			if _, err := f.Finish(); err == nil {
 				t.Errorf("%q was accepted as a plan", text)
 			}

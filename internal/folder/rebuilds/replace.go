@@ -69,7 +69,7 @@ func lockError(dir string, err error) error {
 	if errors.Is(err, vfs.ErrLocked) || errors.Is(err, syscall.EWOULDBLOCK) {
 		return fmt.Errorf("%w: %s: stop the process that uses it first", storage.ErrLocked, dir)
 	}
-	return fmt.Errorf("lock %s: %w", dir, storage.Denied(err, dir))
+	return fmt.Errorf("lock %s: %w", dir, datadir.Denied(err, dir))
 }
 
 // Replacement describes how a store is replaced. It is the content of the file datadir.Plan.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paxos/internal/folder/format"
 	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -263,7 +264,7 @@ type databaseEntry struct {
 
 // decided reports whether the entry is a chunk or a piece of an image, of which peers have copies.
 func (x databaseEntry) decided() bool {
-	return x.bucket == storage.BucketChunks || x.bucket == storage.BucketImages
+	return x.bucket == format.BucketChunks || x.bucket == format.BucketImages
 }
 
 // entries returns the durable entries of a host's database.
@@ -272,7 +273,7 @@ func (w *world) entries(h *host) (decided, others []databaseEntry) {
 	h.w.must(wal.ReplayJournal(d.mem, journalDir))
 	saved, err := storage.OpenSaved(storage.Options{Dir: dataDir, FS: d.files, OpenDB: d.bases.Open})
 	w.must(err)
-	end := storage.NumberKey(saved.ChunkCount()) // later chunks are from an unfinished transfer, and are not read yet
+	end := format.NumberKey(saved.ChunkCount()) // later chunks are from an unfinished transfer, and are not read yet
 	w.must(saved.Close())
 	db, err := d.db.Open(databasePath, false)
 	w.must(err)
@@ -281,10 +282,10 @@ func (w *world) entries(h *host) (decided, others []databaseEntry) {
 		w.must(db.View(func(tx kv.Tx) error {
 			return tx.Each(bucket, nil, func(key, value []byte) error {
 				switch x := (databaseEntry{bucket, bytes.Clone(key), bytes.Clone(value)}); {
-				case bucket == storage.BucketChunks && bytes.Compare(key, end) >= 0:
+				case bucket == format.BucketChunks && bytes.Compare(key, end) >= 0:
 				case x.decided():
 					decided = append(decided, x)
-				case !h.up() || bucket == storage.BucketMeta: // a running process writes only these again
+				case !h.up() || bucket == format.BucketMeta: // a running process writes only these again
 					others = append(others, x)
 				}
 				return nil

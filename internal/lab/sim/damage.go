@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/diskread"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"
@@ -129,7 +130,7 @@ func (h *host) isWhole() bool {
 		for n := range image.Pieces {
 			_, _ = s.Reader.ImagePiece(image.Generation, n)
 		}
-		_, _ = s.Reader.ImagePiece(image.Generation, storage.DigestsPiece)
+		_, _ = s.Reader.ImagePiece(image.Generation, format.DigestsPiece)
 	}
 	return s.Close(nil) == nil && !restored.Recovering
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paxos/engine"
+	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -300,7 +301,7 @@ func (h *host) countReuse(image storage.Image) {
 	for a := range h.fetching.asked {
 		requested[uint32(a.number)] = true
 	}
-	if delete(requested, storage.DigestsPiece); len(requested) < int(image.Pieces) {
+	if delete(requested, format.DigestsPiece); len(requested) < int(image.Pieces) {
 		h.w.count("images installed with pieces of the own one", 1)
 	}
 }

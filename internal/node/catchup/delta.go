@@ -17,7 +17,7 @@ type Copy struct {
 type Range struct{ First, End uint32 }
 
 // Delta returns how to get the pieces of a peer's image, given its digests and those of the own image
-// of a generation (storage.DigestsPiece). Without usable digests, all pieces are fetched.
+// of a generation (format.DigestsPiece). Without usable digests, all pieces are fetched.
 func Delta(pieces uint32, theirs []byte, generation uint32, own []byte) (fetch []Range, copies []Copy) {
 	if uint64(len(theirs)) != uint64(pieces)*sha256.Size {
 		return []Range{{0, pieces}}, nil

@@ -12,6 +12,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/storage"
@@ -61,7 +63,7 @@ func (s *Server) listen(dir string) error {
 	if err := os.Remove(filepath.Join(dir, draft)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	address, done, err := storage.SocketPath(dir, draft)
+	address, done, err := datadir.SocketPath(dir, draft)
 	if err != nil {
 		return err
 	}
@@ -111,7 +113,7 @@ func (s *Server) admit(conn net.Conn) bool {
 // the client disconnects, the timeout expires, or the store needs the space.
 func (s *Server) answer(conn net.Conn) {
 	defer s.disconnect(conn)
-	answer := storage.PinAnswer{Version: storage.PinVersion, Process: os.Getpid(), Store: s.store.Identity().Store.String()}
+	answer := format.PinAnswer{Version: format.PinVersion, Process: os.Getpid(), Store: s.store.Identity().Store.String()}
 	answer.Applied = s.awaitApplied()
 	pin, err := s.store.DB.Pin()
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/folder/format"
 	"paxos/internal/node/catchup"
 	"paxos/list"
 	"paxos/protocol"
@@ -104,7 +105,7 @@ func (m *Machine) onImage(now protocol.Time, image storage.Image, most uint64) {
 		m.requestImage(now, nil)
 		return
 	}
-	m.Fetcher.WantOptional(now, catchup.PieceNumber(image.Generation, storage.DigestsPiece), &m.out)
+	m.Fetcher.WantOptional(now, catchup.PieceNumber(image.Generation, format.DigestsPiece), &m.out)
 }
 
 // requestImage requests the pieces of the image that this node lacks, and the chunks behind it.

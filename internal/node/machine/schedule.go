@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"paxos/internal/core/logged"
+	"paxos/internal/folder/format"
 	"paxos/internal/node/space"
 	"paxos/protocol"
 )
@@ -43,7 +43,7 @@ func (s *Schedule) CountValue(value []byte) {
 // CountRecords counts records that were passed to the disk.
 func (s *Schedule) CountRecords(records []protocol.Record) {
 	for _, rec := range records {
-		s.loggedBytes += uint64(logged.Bytes(rec))
+		s.loggedBytes += uint64(format.RecordBytes(rec))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/folder/format"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -193,7 +194,7 @@ func (s *Scrubber) readNext() (bytes int, err error) {
 		}
 		number := p.Piece
 		if p.Piece++; number >= image.Pieces {
-			number, p.Generation, p.Piece = storage.DigestsPiece, p.Generation+1, 0
+			number, p.Generation, p.Piece = format.DigestsPiece, p.Generation+1, 0
 		}
 		data, err = s.cfg.Store.Reader.ImagePiece(image.Generation, number)
 	} else if p.Chunk = max(p.Chunk, images.Kept); p.Chunk < p.Chunks {

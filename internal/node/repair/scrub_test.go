@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/section"
+	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
@@ -71,11 +72,11 @@ func finish(t *testing.T, s *Scrubber) {
 
 func TestAPassReadsEveryPart(t *testing.T) {
 	s := newStore(t)
-	s.damage(storage.BucketMeta, []byte(storage.KeyIdentity))
-	s.damage(storage.BucketImages, storage.PieceKey(1, 0))
+	s.damage(format.BucketMeta, []byte(format.KeyIdentity))
+	s.damage(format.BucketImages, format.PieceKey(1, 0))
 	want := []storage.Part{{Kind: storage.PartCheckpoint}, {Kind: storage.PartImage, Number: 1}}
 	for n := range uint64(chunks) {
-		s.damage(storage.BucketChunks, storage.NumberKey(n))
+		s.damage(format.BucketChunks, format.NumberKey(n))
 		want = append(want, storage.Part{Kind: storage.PartChunk, Number: n})
 	}
 	finish(t, s.scrubber(0))
@@ -89,8 +90,8 @@ func TestAPassContinuesAfterARestart(t *testing.T) {
 	first := s.scrubber(saveEvery)
 	step(t, first)
 	step(t, first)
-	s.damage(storage.BucketChunks, storage.NumberKey(1))
-	s.damage(storage.BucketChunks, storage.NumberKey(2))
+	s.damage(format.BucketChunks, format.NumberKey(1))
+	s.damage(format.BucketChunks, format.NumberKey(2))
 	finish(t, s.scrubber(0))
 	if want := []storage.Part{{Kind: storage.PartChunk, Number: 2}}; !slices.Equal(s.found, want) {
 		t.Errorf("found %v, want only %v", s.found, want)

@@ -20,6 +20,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/discovery"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/sys/config"
@@ -229,7 +230,7 @@ func TestNoClusterIsFoundedDuringARestore(t *testing.T) {
 	for restored := range 2 {
 		simulate(t, func(t *testing.T) {
 			pods := newPods(t, 2)
-			ok(t, os.MkdirAll(filepath.Join(pods[restored].dir, storage.RepairName), 0o700))
+			ok(t, os.MkdirAll(filepath.Join(pods[restored].dir, datadir.Repair), 0o700))
 			startAll(pods)
 			pods[restored].wantWaiting("a restore or repair has not finished")
 			pods[1-restored].wantWaiting(pods[restored].address)

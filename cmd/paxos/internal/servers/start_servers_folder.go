@@ -12,6 +12,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
+	"paxos/internal/discovery"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/node"
 	"paxos/internal/sys/config"
@@ -106,7 +107,7 @@ func (k *keptList) readStore(dir string, n int) {
 	}
 	if k.numbers[id] != int(id) { // a copy under another number must not replace the original
 		k.numbers[id] = n
-		k.moved[id], _ = storage.ReadMoved(dir)
+		k.moved[id], _ = discovery.ReadMoved(dir)
 	}
 }
 

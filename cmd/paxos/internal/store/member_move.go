@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/discovery"
 	"paxos/internal/sys/config"
 	"paxos/protocol"
 	"paxos/storage"
@@ -64,7 +65,7 @@ func moveStore(out io.Writer, dir, address string) error {
 		err = fmt.Errorf("%w: %s is the store of %s %s, which has no address", storage.ErrForeign, dir, id.Role, id.ID)
 	}
 	if err == nil {
-		err = storage.WriteMoved(dir, address)
+		err = discovery.WriteMoved(dir, address)
 	}
 	if err != nil {
 		return cli.Fail(cli.StoreExitCode(err), err)

@@ -1,6 +1,6 @@
 //go:build !linux || nolinux
 
-package storage
+package datadir
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-package storage
+package discovery
 
 import (
 	"encoding/json"
@@ -7,13 +7,14 @@ import (
 	"path/filepath"
 
 	"paxos/internal/folder/datadir"
+	"paxos/storage"
 	"paxos/vfs"
 )
 
 // WriteMoved records the new address of the member with the store in dir. The
 // caller holds the lock of the folder.
 func WriteMoved(dir, address string) error {
-	id, err := ReadIdentity(dir)
+	id, err := storage.ReadIdentity(dir)
 	if err != nil {
 		return err
 	}
@@ -31,7 +32,7 @@ func ReadMoved(dir string) (address string, err error) {
 	if err != nil || m.Store == 0 {
 		return "", err
 	}
-	id, err := ReadIdentity(dir)
+	id, err := storage.ReadIdentity(dir)
 	if err != nil || id.Store != m.Store {
 		return "", err
 	}

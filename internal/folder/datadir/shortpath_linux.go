@@ -1,6 +1,6 @@
 //go:build !nolinux
 
-package storage
+package datadir
 
 import (
 	"fmt"
