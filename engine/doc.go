@@ -30,7 +30,7 @@
 // their own locks and for reads that may be stale.
 //
 // A program implements [Machine]. [Snapshotter], [Batcher], [Durable] and [Checksummer] are optional.
-// It needs neither [List], which is for package server, nor [Follower], which is for the simulator.
+// It does not need [List], which is for the list servers.
 //
 // docs/library/engine.md is the guide: the rules for a machine, the calls and their errors.
 // docs/library/production.md covers failures, TLS, backups and monitoring, docs/reference/engine.md the
@@ -48,7 +48,7 @@
 // # How it works
 //
 // The list is the log. A node keeps one replicated, durable list of commands, exactly
-// like the list servers (package server), which are this engine without a machine. The
+// like the list servers, which are this engine without a machine. The
 // machine reads that list in a goroutine of its own, so the caller's code never blocks
 // consensus: a machine that is slow, or is writing a snapshot, only falls behind, and the
 // commands that it has not read yet remain on the disk.
@@ -65,7 +65,7 @@
 //
 // Package internal/apply passes the list to the machine and keeps the images. Package
 // internal/discovery finds a node's identity and the other members. Package
-// paxos/internal/core/notes has the replicated time, term and metadata.
+// internal/core/notes has the replicated time, term and metadata.
 //
 // These files start, run and stop a node:
 //

@@ -138,37 +138,4 @@ type Entry struct {
 	Result any
 }
 
-// resolve finds the optional interfaces of a machine.
-func resolve(m Machine) apply.Machine {
-	resolved := apply.Machine{
-		Apply:    func(_ uint64, command []byte) any { return m.Apply(command) },
-		Snapshot: func(w io.Writer) error { return m.Snapshot(w) },
-		Restore:  func(r io.Reader) error { return m.Restore(r) },
-	}
-	if s, ok := m.(Snapshotter); ok {
-		resolved.Prepare = func() (apply.Snapshot, error) { return s.PrepareSnapshot() }
-	}
-	if c, ok := m.(Checksummer); ok {
-		resolved.Checksum = c.ReplicaChecksum
-	}
-	if d, ok := m.(Durable); ok {
-		resolved.Apply = d.ApplyAt
-		resolved.Applied = d.Applied
-	}
-	if b, ok := m.(Batcher); ok {
-		resolved.Batch = func(batch []apply.Entry) {
-			entries := make([]Entry, len(batch))
-			for i, e := range batch {
-				entries[i] = Entry(e)
-			}
-			b.ApplyBatch(entries)
-			for i := range batch {
-				batch[i].Result = entries[i].Result
-			}
-		}
-		if d, ok := m.(interface{ Applied() uint64 }); ok {
-			resolved.Applied = d.Applied
-		}
-	}
-	return resolved
-}
+func resolve(m Machine) apply.Machine { return apply.Resolve[Snapshot, Entry](m) }

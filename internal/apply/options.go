@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -14,34 +12,6 @@ import (
 	"paxos/protocol"
 	"paxos/storage"
 )
-
-// Machine is the caller's state machine, with its optional interfaces resolved. Package engine
-// documents what each function must do.
-type Machine struct {
-	Apply    func(index uint64, command []byte) (result any)
-	Snapshot func(io.Writer) error
-	Restore  func(io.Reader) error
-
-	Prepare  func() (Snapshot, error) // nil: snapshots hold up the commands
-	Checksum func() uint64            // nil: states are not compared
-	// Batch, if not nil, is called instead of Apply, and sets the results.
-	Batch   func([]Entry)
-	Applied func() uint64 // nil: the machine is not durable, and starts empty
-}
-
-// Entry is a command in a batch; see engine.Entry.
-type Entry struct {
-	Index   uint64
-	Time    time.Time
-	Command []byte
-	Result  any
-}
-
-// Snapshot is a view of a machine's state that later commands do not change.
-type Snapshot interface {
-	Persist(io.Writer) error
-	Release()
-}
 
 // Source is the part of a node that a Reader reads: the list and the store.
 type Source interface {

@@ -67,7 +67,7 @@ func (j *checker) checkMachine(h *host) {
 	if f.activity == restoring { // the state is incomplete
 		return
 	}
-	at := f.engine.Next()
+	at := f.applier.Next()
 	sum, known := j.sumAt(f.machine.count)
 	if !known || sum != f.machine.sum || f.machine.count != j.commandsIn(at) {
 		j.fail(checkImages, "the machine of %s is not in the state that the list's first %d entries lead to (it counts %d, there are %d)",
@@ -91,8 +91,8 @@ func (j *checker) restoredTo(h *host, count, sum uint64) {
 	switch want, known := j.sumAt(count); {
 	case !known || want != sum:
 		j.fail(checkImages, "the machine of %s is restored from an image of %d commands that were not decided", j.stateOf(h), count)
-	case count <= j.commandsIn(h.follower.engine.Next()):
-		j.fail(checkImages, "the machine of %s has applied %d commands, but is restored from an image of %d", j.stateOf(h), j.commandsIn(h.follower.engine.Next()), count)
+	case count <= j.commandsIn(h.follower.applier.Next()):
+		j.fail(checkImages, "the machine of %s has applied %d commands, but is restored from an image of %d", j.stateOf(h), j.commandsIn(h.follower.applier.Next()), count)
 	}
 }
 

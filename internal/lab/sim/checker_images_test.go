@@ -3,7 +3,7 @@ package sim
 import (
 	"testing"
 
-	"paxos/engine"
+	"paxos/internal/apply"
 	"paxos/internal/core/large"
 	"paxos/list"
 	"paxos/protocol"
@@ -40,7 +40,7 @@ func TestAnOlderImageIsNoticed(t *testing.T) {
 func TestAMachineInAWrongStateIsNoticed(t *testing.T) {
 	c := newImageTest(t, 10)
 	h := c.acceptors[0]
-	h.process, h.follower = new(process), &follower{h: h, engine: engine.Follow(nil, engine.FollowerOptions{})}
+	h.process, h.follower = new(process), &follower{h: h, applier: apply.New(apply.Options{})}
 	plan := &c.w.plan.images
 	if count, sum := c.checkRestoredMachine(h, plan.stateOf(7, c.reference.sums[7])); count != 7 || sum != c.reference.sums[7] {
 		t.Errorf("restored %d, %x", count, sum)

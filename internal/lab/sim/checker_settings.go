@@ -1,10 +1,12 @@
 package sim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
+	"paxos/internal/core/notes"
 	"paxos/internal/lab/history"
 	"paxos/internal/node"
 	"paxos/protocol"
@@ -119,10 +121,10 @@ func (h *host) settings() []history.Setting {
 	front, members := h.process.List().Front(), h.process.Members()
 	seen := []history.Setting{policySetting(front.Policy), firstSetting(front.First), epochSetting(members.Epoch)}
 	if f := h.follower; f != nil && h.w.plan.notes {
-		term, metadata, _ := f.engine.Notes()
-		seen = append(seen, termSetting(term))
+		state := cmp.Or(f.notes, new(notes.State))
+		seen = append(seen, termSetting(state.Term))
 		for _, m := range slices.Concat(members.Voters, members.Learners) {
-			seen = append(seen, metadataSetting(m.ID, metadata[m.ID]))
+			seen = append(seen, metadataSetting(m.ID, state.Metadata[m.ID]))
 		}
 	}
 	return seen

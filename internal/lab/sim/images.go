@@ -7,7 +7,11 @@ import (
 	"iter"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/engine"
+	"paxos/internal/apply"
+	"paxos/internal/core/notes"
 	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
@@ -24,7 +28,8 @@ import (
 type follower struct {
 	h        *host
 	machine  testMachine
-	engine   *engine.Follower
+	applier  *apply.Reader
+	notes    *notes.State    // at the machine's position; nil: the applier has reported none
 	ctx      context.Context // ends when the process is stopped
 	cancel   context.CancelFunc
 	reader   *coroutine // applies commands and restores images
@@ -95,13 +100,21 @@ func (h *host) beginImages() {
 	f := &follower{h: h, awaited: map[string]bool{}}
 	f.machine.f = f
 	f.ctx, f.cancel = context.WithCancel(context.Background())
-	options := engine.FollowerOptions{Machine: f.machine.begin(), SnapshotBytes: plan.every, PieceBytes: plan.piece, Reach: plan.reach}
-	if h.w.plan.watched {
-		options.Report = h.process
+	options := apply.Options{
+		Machine:       apply.Resolve[engine.Snapshot, engine.Entry](f.machine.begin()),
+		Log:           hclog.NewNullLogger(),
+		SnapshotBytes: plan.every,
+		PieceBytes:    plan.piece,
+		Reach:         plan.reach,
+		OnNotes:       func(s notes.State) { f.notes = &s },
 	}
-	f.engine = engine.Follow(followed{h.process, f}, options)
+	if h.w.plan.watched {
+		options.Report = h.process.ReportChecksum
+	}
+	f.applier = apply.New(options)
+	f.applier.Attach(followed{h.process, f}, nil)
 	if plan.beside {
-		f.engine.WriteInBackground(f.beside)
+		f.applier.WriteInBackground(f.beside)
 	}
 	f.reader = newCoroutine(f.read)
 	h.follower, h.fetching = f, imageFetch{}
@@ -112,8 +125,8 @@ func (h *host) beginImages() {
 func (f *follower) read() {
 	for ; ; f.reader.pause() {
 		f.idle = false
-		reached := f.engine.Next() <= f.h.process.List().Length()
-		if err := f.engine.CatchUp(f.ctx); f.h.explains(err) && storage.IsDamage(err) {
+		reached := f.applier.Next() <= f.h.process.List().Length()
+		if err := f.applier.CatchUp(f.ctx); f.h.explains(err) && storage.IsDamage(err) {
 			f.stall()
 		} else if err != nil {
 			f.err = err
@@ -165,7 +178,7 @@ func (f *follower) step() error {
 	if f.err != nil {
 		return f.h.process.Fail(f.err)
 	}
-	if _, _, found := f.engine.Notes(); found {
+	if f.notes != nil {
 		f.recalled = true
 	}
 	f.h.w.checker.checkMachine(f.h)
@@ -181,7 +194,7 @@ func (f *follower) wants() bool {
 	if f.stalled {
 		return false
 	}
-	at, images := f.engine.Next(), f.h.process.Images()
+	at, images := f.applier.Next(), f.h.process.Images()
 	length := f.h.process.List().Length()
 	return at < length || at == length && !f.recalled || at < images.Kept*chunkEntries || at == 0 && images.Newest.Index > 0
 }

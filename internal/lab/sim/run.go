@@ -222,8 +222,8 @@ func (j *checker) missing(h *host) string {
 		return fmt.Sprintf("%s has stored the decisions up to instance %s, and has applied %s", s, s.stored(), top)
 	case h.peer.Role == protocol.RoleLearner && max(h.fed, h.process.List().Front().First) < j.reference.length():
 		return fmt.Sprintf("%s has delivered %d of %d entries", s, h.fed, j.reference.length())
-	case h.follower != nil && h.follower.engine.Next() < j.reference.length():
-		return fmt.Sprintf("the state machine of %s has applied %d of %d entries", s, h.follower.engine.Next(), j.reference.length())
+	case h.follower != nil && h.follower.applier.Next() < j.reference.length():
+		return fmt.Sprintf("the state machine of %s has applied %d of %d entries", s, h.follower.applier.Next(), j.reference.length())
 	case compares && h.health.brought > 0:
 		return fmt.Sprintf("%s has not compared the %d entries with which it started", s, h.health.brought)
 	case compares && h.health.compared < j.reference.length():

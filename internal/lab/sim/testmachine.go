@@ -57,7 +57,7 @@ func (l *testMachine) checkIndex(index uint64) {
 func (l *testMachine) ReplicaChecksum() uint64 {
 	h := l.f.h
 	if h.health.skew != 0 {
-		h.wrongAt = append(h.wrongAt, l.f.engine.Next())
+		h.wrongAt = append(h.wrongAt, l.f.applier.Next())
 	}
 	return l.sum + h.health.skew
 }

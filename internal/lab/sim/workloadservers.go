@@ -359,7 +359,7 @@ func (r *request) seen(h *host) bool {
 // length returns the number of entries that a reader of the host sees.
 func (h *host) length() uint64 {
 	if h.follower != nil {
-		return h.follower.engine.Next()
+		return h.follower.applier.Next()
 	}
 	return h.process.List().Length()
 }
