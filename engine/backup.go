@@ -22,9 +22,8 @@ import (
 // blocked, and memory use is constant. What Backup reads is not deleted meanwhile: until
 // it ends, the disk holds one more image and the commands since.
 //
-// The file format is that of package internal/folder/backup: "paxos restore FILE DIR
-// --new-cluster" creates a node's store from it, and nothing in it can vote. The
-// output is a backup only if the error is nil; backup.Verify checks a file.
+// "paxos restore FILE DIR --new-cluster" creates a node's store from it, and nothing in it
+// can vote. The output is a backup only if the error is nil; [VerifyBackup] checks a file.
 //
 // Errors are those of Read, of out, and of the disk. ctx applies until Backup returns.
 func (e *Engine) Backup(ctx context.Context, out io.Writer) error {
@@ -36,6 +35,17 @@ func (e *Engine) Backup(ctx context.Context, out io.Writer) error {
 	}
 	return e.backup(ctx, out, false)
 }
+
+// VerifyBackup reads a whole backup, of an engine or of list servers, and returns an error if it is damaged or incomplete.
+func VerifyBackup(in io.Reader) (BackupHeader, error) { return backup.Verify(in) }
+
+// BackupHeader describes a backup. Its main fields are:
+//
+//	Cluster  the ClusterID that it comes from
+//	Length   number of entries in the list
+//	Image    the image that replaces the front of the list; its Index is 0 if there is none
+//	Made     when it was written
+type BackupHeader = backup.Header
 
 // backup is Backup of what this node has. If local is set, it does not wait for other nodes.
 func (e *Engine) backup(ctx context.Context, out io.Writer, local bool) error {

@@ -38,6 +38,7 @@ var (
 var (
 	ErrBusy     = node.ErrBusy     // too many requests are pending: try again later
 	ErrFull     = node.ErrFull     // this node, or a majority, is below its reserve; see Options.ReserveBytes
+	ErrFullHere = node.ErrFullHere // the ErrFull of a call that only this node cannot complete: use another one
 	ErrStopped  = node.ErrStopped  // the engine is stopping, or has failed
 	ErrTooLong  = node.ErrTooLong  // longer than MaxCommand or Options.CommandBytes
 	ErrConflict = node.ErrConflict // this change of the members is not possible, or not now; see also List.AppendIn

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/folder/backup"
 )
 
 // A node can be backed up while it is running.
@@ -43,7 +42,7 @@ func ExampleEngine_Backup() {
 	if _, err := file.Seek(0, 0); err != nil {
 		log.Fatal(err)
 	}
-	header, err := backup.Verify(file)
+	header, err := engine.VerifyBackup(file)
 	fmt.Println(header.Length, err)
 	// Output:
 	// 42 <nil>

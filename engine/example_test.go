@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"paxos/engine"
-	"paxos/internal/lab/local/servers"
 )
 
 // counter is a state machine that adds numbers.
@@ -107,15 +106,6 @@ func Example_cluster() {
 	// 106 <nil>
 	// read 106
 	// <nil>
-}
-
-// address returns a free loopback address.
-func address() string {
-	free, err := servers.FreeAddresses(1)
-	if err != nil {
-		log.Fatal(err)
-	}
-	return free[0]
 }
 
 // listen opens n listeners on free loopback ports.

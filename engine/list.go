@@ -13,7 +13,7 @@ import (
 )
 
 // List gives access to the replicated list of commands itself. Programs with a Machine do not need
-// it. Without a machine, the list is the state; package server serves it over HTTP.
+// it. Without a machine, the list is the state; the list servers serve it over HTTP.
 type List struct{ *Engine }
 
 // Types of the methods of List.
@@ -28,6 +28,23 @@ type (
 	SessionID = protocol.SessionID
 	// Seq is the number of a command in its session, from 1.
 	Seq = protocol.Seq
+	// Atomic describes an atomic append. Its fields are:
+	//
+	//	Session, First  as for AppendIn; 0: the payloads have no session
+	//	IfLength        if not nil, the number of values that the list must have when the payloads are applied
+	Atomic = node.Atomic
+	// ConditionError is returned if the list did not have the length in Atomic.IfLength.
+	// Nothing was appended, but the payloads have used up their numbers in the session.
+	ConditionError = node.ConditionError
+)
+
+// Causes of errors that only the methods of List return.
+var (
+	ErrUnsupported = node.ErrUnsupported // a first trim or atomic append, while a member has a Machine or has never run
+	ErrBeyondEnd   = node.ErrBeyondEnd   // a trim before an index that the list has not reached
+	ErrExpired     = node.ErrExpired     // the session is unknown, or has expired
+	ErrOutOfTurn   = node.ErrOutOfTurn   // the commands do not follow on those of their session
+	ErrForgotten   = node.ErrForgotten   // the command was applied so long ago that its place is no longer known
 )
 
 // List returns the list of commands.
@@ -45,8 +62,8 @@ func (l List) Append(ctx context.Context, payloads [][]byte) ([]Placed, error) {
 }
 
 // StoreValue stores the data of a value of up to MaxLargeCommand bytes, and returns a short
-// payload that stands for it. The value is in the list once that is appended. It is for package
-// server, which reads such payloads, and only for clusters without a Machine. Errors are ErrNotDone.
+// payload that stands for it. The value is in the list once that is appended. It is for the list
+// servers, which read such payloads, and only for clusters without a Machine. Errors are ErrNotDone.
 // Append each reference only once: a backup erases the data of a trimmed value.
 func (l List) StoreValue(ctx context.Context, value []byte) (reference []byte, err error) {
 	if err := l.readyToChange(ctx); err != nil {
@@ -83,6 +100,16 @@ func (l List) AppendIn(ctx context.Context, s SessionID, first Seq, payloads [][
 	return placed, tagged(err)
 }
 
+// AppendAtomic appends payloads at consecutive indexes, or none of them.
+// It is only for clusters without a Machine.
+func (l List) AppendAtomic(ctx context.Context, a Atomic, payloads [][]byte) ([]Placed, error) {
+	if err := l.readyToChange(ctx); err != nil {
+		return nil, err
+	}
+	placed, err := l.node.AppendAtomic(ctx, a, payloads)
+	return placed, tagged(err)
+}
+
 // LastApplied returns the number of a session's last command that this node has applied, or 0.
 func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 	if err := l.ready(ctx); err != nil {
@@ -93,7 +120,7 @@ func (l List) LastApplied(ctx context.Context, s SessionID) (Seq, error) {
 
 // Trim drops the values below an index from all nodes, and returns the index of the first retained value. It is
 // only for clusters without a Machine. It works while appends return ErrFull, and repeating it has no effect. It returns
-// node.ErrBeyondEnd if the list is shorter, and node.ErrUnsupported for a first trim while a member has a Machine or has never run.
+// ErrBeyondEnd if the list is shorter, and ErrUnsupported for a first trim while a member has a Machine or has never run.
 func (l List) Trim(ctx context.Context, before uint64) (first uint64, err error) {
 	if err := l.readyToChange(ctx); err != nil {
 		return 0, err
@@ -173,4 +200,12 @@ func (l List) Changed() <-chan struct{} {
 		return l.joined
 	}
 	return l.node.Changed()
+}
+
+// Hold keeps the chunks of all later Views readable, even if the list is trimmed, until release is called.
+func (l List) Hold() (release func()) {
+	if !l.hasJoined() {
+		return func() {}
+	}
+	return l.node.HoldImage().Release
 }

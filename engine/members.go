@@ -5,9 +5,13 @@ import (
 	"fmt"
 	"time"
 
+	"paxos/internal/base/stats"
 	"paxos/internal/core/health"
 	"paxos/internal/node"
+	"paxos/internal/node/compare"
+	"paxos/internal/node/meter"
 	"paxos/internal/sys/config"
+	"paxos/internal/transport"
 	"paxos/internal/transport/stream"
 	"paxos/protocol"
 )
@@ -66,8 +70,22 @@ type Member = node.Member
 //	Network    counters of the connections
 //	Drops      received messages that were dropped, by reason
 //
-// "go doc paxos/internal/node Status" shows their types.
-type Status = node.Status
+// "go doc paxos/internal/node/meter Status" shows their types, and the fields of these.
+type Status = meter.Status
+
+// Types of the fields of Status and Figures.
+type (
+	CatchUp       = stats.Progress      // Status.CatchUp
+	MemberVersion = meter.MemberVersion // Status.Versions
+	Link          = meter.Link          // Status.Links
+	Integrity     = meter.Integrity     // Status.Integrity
+	NetworkStats  = transport.Stats     // Status.Network
+	CatchUps      = meter.CatchUps      // Figures.CatchUps
+	Comparison    = compare.Stats       // Figures.Compared
+	ClientFigures = meter.ClientFigures // Figures.Client, which is nil in an engine
+	Histograms    = meter.Histograms    // Figures.Histograms
+	Counts        = stats.Counts        // each of the Histograms
+)
 
 // Condition is ConditionOK, or names why a node cannot do its part. It is a string; docs/reference/servers.md
 // lists the values. Its method Problem returns a description with the remedy.
@@ -76,7 +94,7 @@ type Condition = node.Condition
 // ConditionOK is the Condition of a node that can do its part.
 const ConditionOK = node.ConditionOK
 
-// Figures contains the metrics of a node; "go doc paxos/internal/node Figures" lists them.
+// Figures contains the metrics of a node; "go doc paxos/internal/node/meter Figures" lists them.
 type Figures = node.Figures
 
 // PeerStatus describes the connection to another node; "go doc paxos/internal/transport/stream PeerStatus" lists its fields.

@@ -1,5 +1,5 @@
 // Package metrics collects Prometheus metrics of an engine: those of its node, which list servers
-// export too ([paxos/internal/node/metrics]), and those of its state machine. [NewCollector] returns a
+// export too, and those of its state machine. [NewCollector] returns a
 // collector for the caller's own registry. docs/reference/metrics.md and docs/library/production.md
 // describe the metrics.
 //

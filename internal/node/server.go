@@ -279,7 +279,7 @@ func (s *Server) Figures() (Figures, bool) {
 		f.Front = view.front
 		f.Applied = view.applied
 		f.Decided = max(f.Decided, view.applied)
-		f.SetMembers(&view.members)
+		setMembers(&f.Status, &view.members)
 	}
 	return f, known
 }

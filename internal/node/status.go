@@ -4,8 +4,10 @@ import (
 	"time"
 
 	"paxos/internal/core/health"
+	"paxos/internal/core/version"
 	"paxos/internal/node/meter"
 	"paxos/internal/sys/logger"
+	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -51,9 +53,10 @@ func (c *core) status(now protocol.Time) Status {
 		st.QuorumRoundTrip = m.Links.LeaderRoundTrip(now)
 	}
 	members := m.List.Members()
-	st.SetMembers(&members)
+	setMembers(&st, &members)
 	st.Removed = m.Removed()
-	st.SetVersions(m.Features.Reports())
+	st.ClusterVersion = int(version.Oldest)
+	st.Versions = meter.VersionsOf(st.Members, m.Features.Reports())
 	for _, first := range members.First {
 		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})
 	}
@@ -65,6 +68,12 @@ func (c *core) status(now protocol.Time) Status {
 	st.Condition = c.condition(now, st)
 	st.CatchUp = c.lag.report(now, st.Condition)
 	return st
+}
+
+func setMembers(st *Status, members *list.Members) {
+	st.Members = meter.MembersOf(members)
+	st.Epoch = members.Epoch
+	st.Changing = members.Changing()
 }
 
 // links returns Status.Links of a list server.

@@ -13,7 +13,7 @@ import (
 // Once it has begun, the server may pause for up to Config.GiveUp.
 //
 // If Backup fails, the output is not a backup. A nil error does
-// not prove that the backup is valid: check it with backup.Verify.
+// not prove that the backup is valid: check it with engine.VerifyBackup.
 func (c *Client) Backup(ctx context.Context, server string, local bool, out io.Writer) error {
 	only, err := c.server(server)
 	if err != nil {

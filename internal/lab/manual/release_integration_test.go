@@ -26,7 +26,10 @@ type edit struct{ file, old, new string }
 var deliberateBreaks = []struct {
 	step string
 	edit edit
-}{}
+}{
+	{"`engine.VerifyBackup`", edit{"engine/example_backup_test.go", `"paxos/recovery/backup"`, ""}},
+	{"`engine.VerifyBackup`", edit{"engine/example_backup_test.go", "backup.Verify(", "engine.VerifyBackup("}},
+}
 
 // setupEdits make the helpers of the Examples call testdata/release/setup. They change no Example's body.
 var setupEdits = []edit{

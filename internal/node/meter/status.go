@@ -124,19 +124,12 @@ type MemberVersion struct {
 	TooOld  bool // Version is below the cluster's, so the member cannot catch up until it is upgraded
 }
 
-// SetVersions sets the cluster's version, and the versions of those members that have reported one.
-func (st *Status) SetVersions(reports version.Reports) {
-	st.ClusterVersion = int(version.Oldest)
-	for _, m := range st.Members {
+// VersionsOf returns the versions of those members that have reported one.
+func VersionsOf(members []Member, reports version.Reports) (all []MemberVersion) {
+	for _, m := range members {
 		if r, known := reports[m.ID]; known {
-			st.Versions = append(st.Versions, MemberVersion{ID: m.ID, Version: int(r.Runs), TooOld: r.Runs < version.Oldest})
+			all = append(all, MemberVersion{ID: m.ID, Version: int(r.Runs), TooOld: r.Runs < version.Oldest})
 		}
 	}
-}
-
-// SetMembers sets Members, Epoch and Changing.
-func (st *Status) SetMembers(members *list.Members) {
-	st.Members = MembersOf(members)
-	st.Epoch = members.Epoch
-	st.Changing = members.Changing()
+	return all
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/health"
+	"paxos/internal/core/version"
 	"paxos/internal/node/messages"
 	"paxos/internal/node/meter"
 	"paxos/internal/transport"
@@ -33,7 +34,7 @@ type Options struct {
 //   - Leader: the proposer that a majority has confirmed, or 0;
 //   - Full: as the leader reports it;
 //   - Followers: ID and Applied of the acceptors that have answered, including those that are not members;
-//   - Members, Epoch and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time;
+//   - Members and Changing: from the list of the most advanced of them. Members is nil if it could not be read in time;
 //   - ClusterVersion, and Versions of the members that have answered.
 type Result struct {
 	meter.Status
@@ -54,8 +55,10 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	l.in.Diagnose(o.Log)
 	status := meter.Status{Leader: s.Leader(), Full: s.Full(), Followers: s.Answers()}
 	if members, known := s.Members(); known {
-		status.SetMembers(&members)
-		status.SetVersions(s.Versions())
+		status.Members = meter.MembersOf(&members)
+		status.Changing = members.Changing()
+		status.ClusterVersion = int(version.Oldest)
+		status.Versions = meter.VersionsOf(status.Members, s.Versions())
 	}
 	return Result{Status: status, Conditions: s.Conditions()}, s.Err()
 }
