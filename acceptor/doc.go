@@ -2,8 +2,20 @@
 // for values, and keeps its votes until its own checkpoint makes them redundant. It has no clock,
 // file, socket or goroutine: the same events produce the same outputs.
 //
-// Create it with [New], and pass each message to [Acceptor.Step]. Call [Acceptor.Learned] after each
-// applied instance, and [Acceptor.Trim] after each checkpoint. examples/minimal is a whole node.
+// # Usage
+//
+// Create it with [New], and pass each message to [Acceptor.Step]. Call [Acceptor.Learned] after each applied instance,
+// and [Acceptor.Trim] after each checkpoint. The package's example shows both phases, and examples/minimal is a whole node.
+//
+// # What the caller must ensure
+//
+//   - The output's records are durable before its held messages leave, even to the same process (rule 1).
+//     storage.Store.CommitOutput does that.
+//   - A restart passes all that was recorded to New (rule 2); see storage.Restored.Acceptor.
+//     An acceptor whose store is lost must not vote under its old name (rule 10).
+//   - Trim is called only for instances in this process's own durable checkpoint (rule 7).
+//     An acceptor that is never trimmed stops voting.
+//   - The buffer that a message was decoded from is never reused, and no two calls run at once.
 //
 // # Relation to the papers
 //
@@ -37,9 +49,4 @@
 // must wait for that record too (rule 1). All other messages commit the acceptor to nothing and are
 // sent immediately. A Nack or PreVoteResponse may name a promise that is not durable yet. If a
 // crash loses that promise, the only effect is that a proposer chose a higher round than necessary.
-//
-// # Files
-//
-// acceptor.go has the entry points and the membership, prepare.go phase 1, accept.go phase 2,
-// leader.go pre-votes and heartbeats, votes.go the table of votes.
 package acceptor

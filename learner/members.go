@@ -59,8 +59,20 @@ func (s *slot) convertTallies(from, to *protocol.Membership) {
 	}
 }
 
+// An Accepted counts only if it comes from the store that its acceptor is bound to (rule 10).
+// The first one from an acceptor binds it: the record is added to the log, and the vote counts
+// immediately. If this process crashes before the binding is durable, it has lost a binding, not a vote.
+// That matters only if the acceptor is wiped at the same time, and then the leader and the other
+// acceptors still have their bindings: a candidate counts a promise only if its binding is durable, and
+// ignores the promise of the new store. The learner's binding is an additional safeguard that is not
+// worth a disk write before delivery (learners never wait for their own disk).
+//
+// A learner that was new when a wiped acceptor first contacted it has bound the wrong
+// store. So it counts the votes from other stores in its statistics, but stops no
+// acceptor. Marks and Decided messages supply what it misses by ignoring those votes.
+
 // verifyVoter reports whether a sender's votes count: it must be a member and use the store that
-// it is bound to (rule 10). Its first vote binds it; see doc.go for why that vote does not
+// it is bound to (rule 10). Its first vote binds it; see above for why that vote does not
 // wait for the binding's record. Votes from other stores are only ignored, because the binding may
 // be wrong: a process that is new when a wiped acceptor first contacts it binds the new
 // store. Only a leader, which has compared the bindings of a majority, can stop an acceptor.

@@ -9,6 +9,20 @@ import (
 	"paxos/protocol"
 )
 
+// A learner that knows of later instances and has delivered nothing for Config.AskDelay asks one
+// peer for the missing ones, as many as the answer may occupy in the learner's socket buffer
+// (Config.ReplyBytes). When the answer is complete, it immediately asks for the next batch.
+// Otherwise it waits twice as long and asks the next peer. A peer that has the instance neither
+// in memory (Learner.Forgot) nor in its log answers with Trimmed, and the next peer is asked.
+// If no peer has the instance, a peer's checkpoint is needed (Learner.Behind).
+//
+// The size of a request follows what the link delivers (rtt.Path). Over datagrams, a repeated
+// request has a Ping, which shows whether the answers are lost or queued (rtt.Timer).
+//
+// With Config.Reliable, every Ask is answered, if only with an empty page. So the learner waits for a
+// peer whose link reports arrive, until Learner.Resend or rtt.LastResort. While it hears the
+// leader, it asks only for instances whose Accepts cannot be queued in that connection any more.
+
 const (
 	maxAsked = 1024 // instances requested per round
 	maxRuns  = 32   // Asks per round, one for each run of missing instances

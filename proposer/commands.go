@@ -2,6 +2,12 @@ package proposer
 
 import "paxos/protocol"
 
+// Admitted runs wait in one queue, without being copied, until the window has space. Then as many
+// as fit are copied into one value. When nothing is in flight, a value is sent at once, so a
+// single command never waits. When the acceptors are busy, the queue grows, and so do the values.
+// A long round trip does not hold a value back for long (rtt.Pace).
+// What is left after a full value is sent with it, if the window has space.
+
 // onOpen handles a request to open a session. A new leader keeps
 // it until everything that its phase 1 recovered is applied.
 func (p *Proposer) onOpen(n protocol.Nonce) {

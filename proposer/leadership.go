@@ -8,6 +8,35 @@ import (
 	"paxos/protocol"
 )
 
+// Informing the acceptors
+//
+// A multicast acceptor does not receive the Accepted of the others, and a list server may miss them. An
+// acceptor then learns what is decided from a leader's CommitMark, or from
+// another acceptor that has learned it. Only an acceptor that knows what is decided
+// applies it, checkpoints it, deletes its votes, and can answer late learners.
+// A leader must therefore inform the acceptors, whatever its predecessor has
+// reported, and whatever it knows itself. The invariant of a leadership that continues is:
+//
+//	every instance is at or below the trim point of an acceptor, which has it
+//	in its checkpoint; or within this leadership's mark; or open, which means
+//	proposed in its ballot and repeated until a majority of distinct acceptors
+//	has accepted it in this very ballot; or still to be proposed.
+//
+// It holds at the beginning, because phase 1 begins at instance 1 and everything above the highest trim
+// point is proposed again. An open instance is settled only by a majority's Accepted of this ballot, which
+// the proposer counts itself, or by an acceptor's trim point. Applying the instance here only drives
+// acknowledgements and admission: the Accepted of an older ballot may arrive late and be counted
+// only by the learner of this process, which does not inform the acceptors. Applying it does not
+// allow the leader to mark it either. A mark states that an instance is decided with *the value
+// that this ballot gave it*, and its receivers do not check that. But a leader may have been
+// deposed without knowing it, and learn from a decided list what a higher ballot chose.
+//
+// Acceptors may lose what they have learned, and all of them may do so in a power
+// failure. If the only checkpoint of an instance below the mark is then lost with its
+// disk, no process will ever inform the other acceptors. Each HeartbeatAck therefore
+// reports how far the acceptor has applied. A leader that sees none of them advance,
+// below the end of its mark, steps down, and phase 1 begins again at their trim points.
+
 // leadership is phase 2 of one ballot (Lamport 2001,
 // phase 2; van Renesse and Altinbuken 2015, the commanders).
 //
@@ -17,8 +46,8 @@ import (
 //	 trimmed it    majority in     this ballot, and   yet proposed
 //	               this ballot     repeated
 //
-// Every instance is in one of these ranges (see "Informing the
-// acceptors" in doc.go). The last instance applied here may be anywhere
+// Every instance is in one of these ranges (see the invariant
+// above). The last instance applied here may be anywhere
 // up to the higher of next-1 and recoverEnd, and moves none of the borders.
 type leadership struct {
 	cfg     Config
@@ -94,7 +123,7 @@ type resumedTimes struct{ progressAt, movedAt protocol.Time }
 // ackProgress records how far the acceptors know what is decided, from their answers to
 // heartbeats. A leader reports decisions with its marks. No mark covers an instance that lies
 // below the first mark and in the checkpoint of no living acceptor (see "Informing the
-// acceptors" in doc.go). The leader then runs phase 1 again, from the acceptors' trim points.
+// acceptors" above). The leader then runs phase 1 again, from the acceptors' trim points.
 //
 // Acceptors get decisions from each other, so the most advanced one counts.
 type ackProgress struct {

@@ -2,7 +2,22 @@ package proposer
 
 import "paxos/protocol"
 
-// The voters may change while the proposer runs (rule 13): see "Membership changes" in doc.go.
+// The voters are part of the applied state, and a change that
+// is applied at instance i governs from i+Alpha on (rule 13). Therefore
+//
+//   - phase 1 needs a majority of every configuration that
+//     governs an instance above the highest trim point;
+//   - a value is proposed for an instance only if it is at most Alpha above what is applied
+//     here, so that its voters are known, and if a majority of them has promised the ballot;
+//   - the value counts as accepted when a majority of them has accepted it.
+//
+// When a change is applied, the leader continues in its ballot as far as its promises reach,
+// and learns the new voters' stores from their first messages. As soon as it knows enough of
+// them to get their promises, it runs phase 1 again. It fills the instances before the change
+// takes effect with no-ops if there are no commands. When a majority of the new voters has
+// reported that its durable checkpoints contain what the old voters decided, the leader
+// proposes to settle the change, and the old configuration is forgotten. A list server that
+// is being removed may lead until then, and hands over when it applies the settlement.
 
 // Configure sets the voters in the applied state. It must be called at the start, and
 // after each change, before Applied is called with the instance (or the fetched checkpoint)

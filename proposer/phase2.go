@@ -37,7 +37,7 @@ func (p *Proposer) assertProposable(v protocol.Value) {
 	i := l.next
 	leads := p.state == leading && l.ballot == p.ballot
 	recovered := i <= l.recoverEnd
-	// A recovered instance is proposed even if it is applied here: see "Informing the acceptors" in doc.go.
+	// A recovered instance is proposed even if it is applied here: see "Informing the acceptors" in leadership.go.
 	decidedEarlier := i <= l.votes.trim || !recovered && i <= p.applied
 	switch {
 	case i > p.applied+protocol.Alpha:

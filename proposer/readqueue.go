@@ -8,7 +8,7 @@ import (
 
 // reads determines which instance a linearizable read needs (rule 12). A round is a Heartbeat
 // that a majority answers: it confirms that this leadership had not ended when the round began.
-// Reads that arrive together share a round, and rounds may overlap. See "Reads" in doc.go for the proof.
+// Reads that arrive together share a round, and rounds may overlap. reads.go has the proof.
 type reads struct {
 	round    uint64        // number of the last one in this ballot; every Heartbeat has it
 	begunAt  protocol.Time // when the last round for reads began

@@ -6,6 +6,35 @@ import (
 	"paxos/protocol"
 )
 
+// A linearizable read (rule 12) must see every command that was acknowledged to any client
+// before the read was sent. The leader answers it with an instance R: a process that has applied
+// everything up to R sees these commands. R is the highest instance that was proposed in this
+// ballot, or recovered by its phase 1, when the Read arrived. The answer leaves when a majority
+// has answered a Heartbeat that was sent after the Read arrived, and R is applied here.
+//
+// This suffices for the following reason. Let a value be chosen at instance n > R in
+// ballot c before the Read arrived, and let b be the leader's ballot. Where R is applied,
+// the voters up to R+Alpha are known (rule 13), and both the promises of b and the
+// answers include a majority of every configuration up to there. For n up to R+Alpha:
+//
+//   - c > b is impossible. The majority that accepted in c shares an acceptor
+//     with the one that answered. That acceptor had promised c when it
+//     answered a Heartbeat of the lower ballot b, which it would have refused.
+//   - c = b: this leader had proposed the value, so n <= R after all.
+//   - c < b: phase 1 of b recovered the value, or found it below a trim point, so n <= R.
+//
+// If n > R+Alpha, its proposer had applied R+1, which was therefore also
+// chosen before the Read arrived. As just shown, that is impossible.
+//
+// R must be applied because a slow leader may have proposed a change of the voters that it has
+// not applied yet. Others may have continued without it, among voters that it does not know.
+//
+// The highest instance that the leader itself knows to be decided would not suffice. Every
+// learner receives the Accepted, and another list server may have counted a majority, applied the
+// command and answered its client before this one received them. A round that was in flight when
+// the Read arrived would not suffice either: its Heartbeat may have been answered before a higher
+// ballot was promised, and the command acknowledged since. Reads write nothing to any log.
+
 // maxAskers limits the reads of one round, one per peer, and those that are ready.
 const maxAskers = 1024
 

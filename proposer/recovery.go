@@ -2,10 +2,17 @@ package proposer
 
 import "paxos/protocol"
 
+// T is the highest trim point in the promises. The proposer proposes nothing
+// until its list has reached T (rule 6). Each instance from T+1 to the last one with a vote,
+// applied here or not, gets the value of the vote with the highest ballot in any promise. It
+// gets a no-op only if no promise reported a vote, a later vote exists, and the instance is
+// not applied here (rule 5). Client commands are proposed after these instances, and
+// admitted once all of them are applied. Commands that arrive earlier are kept.
+
 // tryLead starts phase 2 once this process's list has reached the highest
 // trim point in the promises (rule 6). Until then, it proposes nothing.
 // The first instance that it proposes is the one above the trim point, not
-// the one above its own list: see "Informing the acceptors" in doc.go.
+// the one above its own list: see "Informing the acceptors" in leadership.go.
 //
 // If the voters have changed meanwhile, the new ones must be asked in a new ballot (rule 13).
 func (p *Proposer) tryLead(now protocol.Time, out *protocol.Output) {

@@ -2,6 +2,10 @@ package proposer
 
 import "paxos/protocol"
 
+// A leader proposes commands only while a majority of the acceptors has room. Otherwise it
+// refuses them, and reports that in its Heartbeats. Acceptors with nearly full disks vote only then, on
+// what is left: the instances in flight, recovered ones, trims, and changes of the members.
+
 // space is what a leader concludes from its acceptors' reports of nearly full disks.
 type space uint8
 

@@ -24,19 +24,5 @@
 // would change a file returns it, and no sync is retried. Acknowledged batches are on disk.
 // Fix the cause, then open the log in a new process.
 //
-// # Implementation
-//
-// docs/internals/wal.md specifies the format, the assumptions about the disk, and what
-// Open does in each case.
-//
-//   - format.go and header.go: encoding of frames and segment headers;
-//   - batch.go and log.go: encoding and committing batches;
-//   - segment.go, upkeep.go and folder.go: life cycle of segment files; names.go: files that are deleted while the log is open;
-//   - reader.go and batches.go: decoding frames and batches;
-//   - recovery.go, damage.go and tail.go: the three steps of Open: replay, distinguish a torn
-//     tail from damage, prepare the end of the log for new batches;
-//   - end.go: the record of where the acknowledged batches end;
-//   - salvage.go and resume.go: continuing a damaged log; unreadable.go: blocks that the disk cannot read;
-//   - journal.go, link.go and journalreplay.go: one fdatasync for many logs; journalkept.go: a journal with such blocks;
-//   - check.go and inspect.go: read-only validation and iteration for tools.
+// docs/internals/wal.md specifies the format, the assumptions about the disk, and what Open does in each case.
 package wal
