@@ -10,14 +10,14 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
+	"paxos/internal/server"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
 // lateAnswers appends at once, and answers later.
-type lateAnswers struct{ *servertest.Engine }
+type lateAnswers struct{ server.Engine }
 
 func (e lateAnswers) AppendIn(ctx context.Context, s protocol.SessionID, first protocol.Seq, payloads [][]byte) ([]node.Placed, error) {
 	defer time.Sleep(10 * time.Millisecond)
@@ -32,7 +32,7 @@ func (e lateAnswers) AppendAtomic(ctx context.Context, a node.Atomic, payloads [
 // An errgroup cancels its calls at a random moment, with the error of another call as the cause.
 func TestTheCauseOfACancellationIsNotTheOutcomeOfACall(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c := serve(t, lateAnswers{servertest.New()}, 2)
+		c := serve(t, lateAnswers{startEngine(t)}, 2)
 		_, notFound := c.Get(minute(t), 7)
 		own := errors.New("the caller's own reason")
 		causes := []error{notFound, fmt.Errorf("job: %w", notFound), listclient.ErrNotDone, listclient.ErrUnknown, listclient.ErrNotFound, own}

@@ -9,74 +9,66 @@ import (
 	"testing"
 	"time"
 
+	"paxos/engine"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/internal/node"
 	"paxos/internal/server"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
-// ofCluster is an engine with another cluster id.
-type ofCluster struct {
-	*servertest.Engine
-	id       protocol.ClusterID
-	founding protocol.FoundingID
+// ofFounding is an engine with a chosen founding id, so that separate engines can stand for members of one cluster.
+type ofFounding struct {
+	server.Engine
+	id protocol.FoundingID
 }
 
-func (e ofCluster) Founding() protocol.FoundingID { return e.founding }
-
-func (e ofCluster) Status() node.Status {
-	st := e.Engine.Status()
-	st.Cluster = e.id
-	return st
-}
+func (e ofFounding) Founding() protocol.FoundingID { return e.id }
 
 // serveValues starts a server of a cluster whose list has the given values.
-func serveValues(t *testing.T, id protocol.ClusterID, values ...string) (*servertest.Engine, *httptest.Server) {
-	return serveFounding(t, id, 1, values...)
+func serveValues(t *testing.T, name string, values ...string) (*aged, *httptest.Server) {
+	return serveFounding(t, name, 1, values...)
 }
 
 // serveFounding is serveValues for one founding of the cluster.
-func serveFounding(t *testing.T, id protocol.ClusterID, founding protocol.FoundingID, values ...string) (*servertest.Engine, *httptest.Server) {
-	e := servertest.New()
+func serveFounding(t *testing.T, name string, founding protocol.FoundingID, values ...string) (*aged, *httptest.Server) {
+	e := &aged{Engine: startEngine(t, func(o *engine.Options) { o.Cluster = name })}
 	for _, v := range values {
 		_, err := e.Append(t.Context(), [][]byte{[]byte(v)})
 		ensure.NoError(t, err)
 	}
-	s := listclient.StartHTTP(t, server.New(server.Options{Engine: ofCluster{e, id, founding}}).Handler())
+	s := listclient.StartHTTP(t, server.New(server.Options{Engine: ofFounding{e, founding}}).Handler())
 	return e, s
 }
 
 func TestAWatchLeavesAServerThatIsCutOff(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		cutOff, first := serveValues(t, 1, "1")
-		_, second := serveValues(t, 1, "1", "2")
+		cutOff, first := serveValues(t, "a", "1")
+		_, second := serveValues(t, "a", "1", "2")
 		c := listclient.Connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), second.Listener.Addr().String()}})
 		for e, err := range c.Watch(minute(t), 0) {
 			ensure.NoError(t, err)
 			if e.Index == 1 {
 				break
 			}
-			cutOff.SetStale(time.Hour)
+			cutOff.age.Store(int64(time.Hour))
 		}
 	})
 }
 
 func TestNothingContinuesInAnotherCluster(t *testing.T) {
 	t.Run("another name", func(t *testing.T) {
-		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, 2, 1) })
+		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, "b", 1) })
 	})
 	t.Run("another founding", func(t *testing.T) {
-		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, 1, 2) })
+		testbed.Test(t, func(t *testing.T) { nothingContinuesIn(t, "a", 2) })
 	})
 }
 
-func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.FoundingID) {
-	_, old := serveValues(t, 1, "1", "2")
-	restored, next := serveFounding(t, id, founding, "1", "12", "13", "14", "15")
+func nothingContinuesIn(t *testing.T, name string, founding protocol.FoundingID) {
+	_, old := serveValues(t, "a", "1", "2")
+	restored, next := serveFounding(t, name, founding, "1", "12", "13", "14", "15")
 	var at atomic.Pointer[httptest.Server]
 	at.Store(old)
 	dial := listclient.Dialer(t)
@@ -119,9 +111,9 @@ func nothingContinuesIn(t *testing.T, id protocol.ClusterID, founding protocol.F
 
 func TestAServerOfAnotherClusterDoesNotDisableTheClient(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		_, first := serveValues(t, 1, "1")
-		_, stray := serveValues(t, 2)
-		_, third := serveValues(t, 1, "1")
+		_, first := serveValues(t, "a", "1")
+		_, stray := serveValues(t, "b")
+		_, third := serveValues(t, "a", "1")
 		c := listclient.Connect(t, listclient.Config{Servers: []string{first.Listener.Addr().String(), stray.Listener.Addr().String(), third.Listener.Addr().String()}})
 		_, err := c.Length(minute(t))
 		ensure.NoError(t, err)

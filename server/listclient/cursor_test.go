@@ -14,7 +14,6 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/server"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -22,7 +21,7 @@ import (
 
 func TestACursorContinuesOnlyInItsOwnCluster(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c := serve(t, servertest.New(), 1)
+		c := serve(t, startEngine(t), 1)
 		if _, err := c.AppendAtomic(minute(t), value.Int(0), value.Int(1)); err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +53,7 @@ func TestACursorContinuesOnlyInItsOwnCluster(t *testing.T) {
 }
 
 type foundedLate struct {
-	*servertest.Engine
+	server.Engine
 	id atomic.Uint64
 }
 
@@ -62,7 +61,7 @@ func (e *foundedLate) Founding() protocol.FoundingID { return protocol.FoundingI
 
 func TestAWatchThatIsOlderThanTheFoundingLearnsIt(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := &foundedLate{Engine: servertest.New()}
+		e := &foundedLate{Engine: startEngine(t)}
 		c, writer := serve(t, e, 1), serve(t, e, 1)
 		var writing sync.WaitGroup
 		defer writing.Wait()
@@ -75,7 +74,7 @@ func TestAWatchThatIsOlderThanTheFoundingLearnsIt(t *testing.T) {
 		})
 		next, stop := iter.Pull2(c.Watch(minute(t), 0))
 		defer stop()
-		if entry, err, _ := next(); err != nil || c.Cursor(entry) != "0@0000000000000007.0000000000000009" {
+		if entry, err, _ := next(); err != nil || c.Cursor(entry) != "0@"+e.Status().Cluster.String()+".0000000000000009" {
 			t.Errorf("cursor %s, %v", c.Cursor(entry), err)
 		}
 	})
@@ -91,13 +90,15 @@ func (p strictProxy) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestACursorIsCheckedAlthoughAProxyDropsItsHeaders(t *testing.T) {
-	proxy := strictProxy{server.New(server.Options{Engine: servertest.New()}).Handler()}
-	c := listclient.Connect(t, listclient.Config{Servers: []string{"127.0.0.1:1"}, Transport: proxy})
-	next, stop := iter.Pull2(c.ListAfter(minute(t), "-1@0123456789abcdef"))
-	defer stop()
-	if _, err, _ := next(); !errors.Is(err, listclient.ErrOtherCluster) {
-		t.Error(err)
-	}
+	testbed.Test(t, func(t *testing.T) {
+		proxy := strictProxy{server.New(server.Options{Engine: startEngine(t)}).Handler()}
+		c := listclient.Connect(t, listclient.Config{Servers: []string{"127.0.0.1:1"}, Transport: proxy})
+		next, stop := iter.Pull2(c.ListAfter(minute(t), "-1@0123456789abcdef"))
+		defer stop()
+		if _, err, _ := next(); !errors.Is(err, listclient.ErrOtherCluster) {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAWatchThatBeginsElsewhereIsRefused(t *testing.T) {

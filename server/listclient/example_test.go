@@ -8,22 +8,12 @@ import (
 	"fmt"
 	"log"
 	"log/slog"
-	"net/http/httptest"
 	"os"
-	"strings"
 	"time"
 
-	"paxos/internal/server"
-	"paxos/internal/server/servertest"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
-
-// cluster starts a list server for the examples. A real Config names all servers of the cluster.
-func cluster() (cfg listclient.Config, stop func()) {
-	s := httptest.NewServer(server.New(server.Options{Engine: servertest.New()}).Handler())
-	return listclient.Config{Servers: []string{strings.TrimPrefix(s.URL, "http://")}}, s.Close
-}
 
 func Example() {
 	cfg, stop := cluster()

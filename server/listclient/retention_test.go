@@ -10,7 +10,7 @@ import (
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
+	"paxos/internal/server"
 	"paxos/list"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -36,7 +36,7 @@ func wantTrimmed(t *testing.T, err error, first uint64) {
 
 func TestTrimAndRetention(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c, ctx := serve(t, servertest.New(), 2), minute(t)
+		c, ctx := serve(t, startEngine(t), 2), minute(t)
 		appendIndexes(t, c, 0, 10)
 		if first, err := c.Trim(ctx, 4); first != 4 || err != nil {
 			t.Errorf("Trim: %d, %v", first, err)
@@ -70,9 +70,9 @@ func TestTrimAndRetention(t *testing.T) {
 
 func TestATrimWhoseOutcomeIsUnknownIsRepeated(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := disturbed{Engine: startEngine(t)}
 		var failed atomic.Bool
-		e.Before = func(_ context.Context, method string) error {
+		e.before = func(_ context.Context, method string) error {
 			if method == "Trim" && !failed.Swap(true) {
 				return node.ErrUnknown
 			}
@@ -88,7 +88,7 @@ func TestATrimWhoseOutcomeIsUnknownIsRepeated(t *testing.T) {
 
 func TestATrimmedIndexDoesNotFailTheOtherReadsOfItsBatch(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c, ctx := serve(t, servertest.New(), 1), minute(t)
+		c, ctx := serve(t, startEngine(t), 1), minute(t)
 		appendIndexes(t, c, 0, 200)
 		_, err := c.Trim(ctx, 100)
 		ensure.NoError(t, err)
@@ -114,7 +114,7 @@ func TestATrimmedIndexDoesNotFailTheOtherReadsOfItsBatch(t *testing.T) {
 
 // overtaking trims the whole list after the first View, once it is armed.
 type overtaking struct {
-	*servertest.Engine
+	server.Engine
 	armed atomic.Bool
 }
 
@@ -128,7 +128,7 @@ func (e *overtaking) View() list.View {
 
 func TestAListThatIsOvertakenEndsWithErrTrimmed(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := &overtaking{Engine: servertest.New()}
+		e := &overtaking{Engine: startEngine(t)}
 		c := serve(t, e, 2)
 		appendIndexes(t, c, 0, 30_000)
 		e.armed.Store(true)
@@ -148,7 +148,7 @@ func TestAListThatIsOvertakenEndsWithErrTrimmed(t *testing.T) {
 
 func TestAWatchBeginsAtFirstAndEndsWhenItIsOvertaken(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c, ctx := serve(t, servertest.New(), 2), minute(t)
+		c, ctx := serve(t, startEngine(t), 2), minute(t)
 		ensure.NoError(t, c.SetRetention(ctx, listclient.Retention{MaxEntries: 2}))
 		appendIndexes(t, c, 0, 5)
 		next := uint64(3)

@@ -7,13 +7,16 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"paxos/engine"
 	"paxos/internal/lab/testbed"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node"
 	"paxos/internal/server"
-	"paxos/internal/server/servertest"
+	"paxos/protocol"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -41,7 +44,7 @@ func minute(t testing.TB) context.Context {
 
 func TestWithRealServers(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := startEngine(t, func(o *engine.Options) { o.CheckpointBytes = 1 })
 		c := serve(t, e, 2)
 		var values []value.Value
 		for i := range 3000 {
@@ -51,7 +54,7 @@ func TestWithRealServers(t *testing.T) {
 		if err != nil || places[2999].Index != 2999 {
 			t.Fatalf("%v", err)
 		}
-		e.Checkpoint()
+		ensure.Soon(t, "chunks have left memory", func() bool { return e.View().InMemory() == 2*protocol.ChunkEntries })
 		next := 0
 		for entry, err := range c.List(minute(t), 0) {
 			if err != nil || entry.Value != values[next] || entry.Index != uint64(next) {
@@ -74,7 +77,7 @@ func TestWithRealServers(t *testing.T) {
 
 func TestWatchWithRealServers(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		c := serve(t, servertest.New(), 1)
+		c := serve(t, startEngine(t), 1)
 		var appending sync.WaitGroup
 		appending.Go(func() {
 			for i := range 200 {
@@ -96,11 +99,41 @@ func TestWatchWithRealServers(t *testing.T) {
 	})
 }
 
+// aged is an engine that reports a chosen age of its list.
+type aged struct {
+	server.Engine
+	age atomic.Int64 // a time.Duration
+}
+
+func (e *aged) Stale() time.Duration { return time.Duration(e.age.Load()) }
+
+func (e *aged) Status() node.Status {
+	st := e.Engine.Status()
+	st.Stale = e.Stale()
+	return st
+}
+
+func (e *aged) Figures() (node.Figures, bool) {
+	f, known := e.Engine.Figures()
+	f.Stale = e.Stale()
+	return f, known
+}
+
 func TestTheRestWithRealServers(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
-		e.Members = append(e.Members, node.Member{ID: 2, Address: "127.0.0.1:5001", Voter: true})
-		e.SetStale(30 * time.Millisecond)
+		network := testbed.NetworkOf(t)
+		peers := []string{network.NewAddress(), network.NewAddress()}
+		var nodes []*engine.Engine
+		for _, self := range peers {
+			n, err := engine.Start(t.Context(), engine.Options{Dir: t.TempDir(), Self: self, Peers: peers, Init: true})
+			ensure.NoError(t, err)
+			t.Cleanup(func() { ensure.NoError(t, n.Stop()) })
+			nodes = append(nodes, n)
+		}
+		ensure.NoError(t, nodes[0].List().Barrier(t.Context()))
+		ensure.NoError(t, nodes[0].Transfer(t.Context(), 1))
+		e := &aged{Engine: nodes[0].List()}
+		e.age.Store(int64(30 * time.Millisecond))
 		c := serve(t, e, 1)
 		for i := range 3 {
 			list, err := c.AppendOld(minute(t), "", value.Int(int64(i)))
@@ -132,8 +165,8 @@ func TestTheRestWithRealServers(t *testing.T) {
 
 func TestTheOldEndpointMayTakeLongerThanTheTimeout(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
-		e.Before = func(ctx context.Context, _ string) error {
+		e := disturbed{Engine: startEngine(t)}
+		e.before = func(ctx context.Context, _ string) error {
 			select {
 			case <-time.After(3 * time.Second):
 				return nil
@@ -152,10 +185,10 @@ func TestTheOldEndpointMayTakeLongerThanTheTimeout(t *testing.T) {
 // random. The list must have exactly the acknowledged values.
 func TestExactlyOnceWithRealServers(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := disturbed{Engine: startEngine(t)}
 		var mu sync.Mutex
 		rng := rand.New(rand.NewPCG(1, 1))
-		e.Before = func(ctx context.Context, method string) error {
+		e.before = func(ctx context.Context, method string) error {
 			mu.Lock()
 			what := rng.IntN(30)
 			mu.Unlock()

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -65,7 +64,7 @@ func (c slowConn) Write(p []byte) (written int, err error) {
 // overSlowLink returns a client whose GiveUp is shorter than the transfer of slowLoad.
 func overSlowLink(t *testing.T, change func(*listclient.Config)) (*listclient.Client, *slowLink) {
 	link := &slowLink{turn: make(chan struct{}, 1)}
-	return serve(t, servertest.New(), 1, func(cfg *listclient.Config) {
+	return serve(t, startEngine(t), 1, func(cfg *listclient.Config) {
 		dial := cfg.Dial
 		cfg.GiveUp = 10 * time.Second
 		cfg.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
