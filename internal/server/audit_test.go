@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/internal/server/servertest"
 	"paxos/internal/sys/logger"
 )
 
@@ -25,7 +24,7 @@ func TestAdministrativeRequestsAreLoggedWithTheirOrigin(t *testing.T) {
 		{"POST", "/v1/list", `{"value": 7}`, "secret", nil},
 	} {
 		var log strings.Builder
-		s := New(Options{Engine: servertest.New(), Token: "secret", AdminToken: "secret-admin", Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		s := New(Options{Engine: newFakeEngine(), Token: "secret", AdminToken: "secret-admin", Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		r := httptest.NewRequest(c.method, c.path, strings.NewReader(c.body))
 		r.Header.Set("Authorization", "Bearer "+c.token)
 		r.Header.Set("X-Forwarded-For", strings.Repeat("forged, ", 500)+"192.0.2.7")

@@ -11,15 +11,13 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
-
-	"paxos/internal/server/servertest"
 )
 
 // socketSpy is the listener and the engine of a server. At each read
 // of a chunk, it records the limit of unsent bytes of the last connection.
 type socketSpy struct {
 	net.Listener
-	*servertest.Engine
+	*fakeEngine
 	last  atomic.Pointer[net.TCPConn]
 	limit atomic.Int64
 }
@@ -41,14 +39,14 @@ func (s *socketSpy) Chunk(n uint64) ([]byte, error) {
 		bytes, _ := unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT)
 		s.limit.Store(int64(bytes))
 	})
-	return s.Engine.Chunk(n)
+	return s.fakeEngine.Chunk(n)
 }
 
 func TestOnlyABackupMayFillTheWholeBufferOfItsSocket(t *testing.T) {
 	ln, err := net.Listen("tcp4", "127.0.0.1:0")
 	must(t, err)
-	spy := &socketSpy{Listener: ln, Engine: servertest.New()}
-	fill(t, spy.Engine, 3000)
+	spy := &socketSpy{Listener: ln, fakeEngine: newFakeEngine()}
+	fill(t, spy.fakeEngine, 3000)
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- New(Options{Engine: spy}).Serve(ctx, spy) }()

@@ -13,13 +13,12 @@ import (
 	"paxos/internal/folder/backup"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 )
 
 // The list has chunks that have left memory, chunks that have not, and a tail.
 func TestABackupHasAllThatTheListHas(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		f := newTestServer(t, nil, Options{Engine: e})
 		fill(t, e, 3000)
 		for range 2 {
@@ -45,7 +44,7 @@ func TestABackupHasAllThatTheListHas(t *testing.T) {
 
 func TestABackupThatCannotBeMadeIsRefused(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		e.Before = func(_ context.Context, method string) error {
 			if method == "Barrier" {
 				return node.ErrStopped
@@ -64,7 +63,7 @@ func TestABackupThatCannotBeMadeIsRefused(t *testing.T) {
 // A client must not mistake a part of a backup for a complete one.
 func TestABackupThatBreaksOffIsAborted(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		f := newTestServer(t, nil, Options{Engine: lostChunks{e}})
 		for range 40 {
 			if _, err := e.Append(context.Background(), manyPayloads(1000)); err != nil {
@@ -91,11 +90,11 @@ func manyPayloads(n int) (all [][]byte) {
 }
 
 // lostChunks is an engine that lacks a chunk.
-type lostChunks struct{ *servertest.Engine }
+type lostChunks struct{ *fakeEngine }
 
 func (l lostChunks) Chunk(n uint64) ([]byte, error) {
 	if n == 30 {
 		return nil, errors.New("lost")
 	}
-	return l.Engine.Chunk(n)
+	return l.fakeEngine.Chunk(n)
 }

@@ -12,12 +12,11 @@ import (
 	"testing"
 
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 )
 
 // instant is an engine that responds immediately.
 type instant struct {
-	*servertest.Engine
+	*fakeEngine
 	placed [maxBatch]node.Placed
 }
 
@@ -98,7 +97,7 @@ func BenchmarkEmptyHandler(b *testing.B) {
 }
 
 func BenchmarkAppend(b *testing.B) {
-	f := newTestServer(b, nil, Options{Engine: &instant{Engine: servertest.New()}})
+	f := newTestServer(b, nil, Options{Engine: &instant{fakeEngine: newFakeEngine()}})
 	values := func(n, bytes int) string {
 		v := `"` + strings.Repeat("x", bytes-2) + `"`
 		return `{"values":[` + strings.Repeat(v+",", n-1) + v + `]}`
@@ -111,7 +110,7 @@ func BenchmarkAppend(b *testing.B) {
 }
 
 func BenchmarkEntry(b *testing.B) {
-	e := servertest.New()
+	e := newFakeEngine()
 	fill(b, e, 10_000)
 	f := newTestServer(b, e, Options{})
 	for name, index := range map[string]int{"memory": 9999, "chunk": 5000} {
@@ -124,7 +123,7 @@ func BenchmarkEntry(b *testing.B) {
 // BenchmarkWholeList reads a list of a million integers
 // in one response. Nearly all of them are in chunks.
 func BenchmarkWholeList(b *testing.B) {
-	e := servertest.New()
+	e := newFakeEngine()
 	fill(b, e, 1_000_000)
 	f := newTestServer(b, e, Options{})
 	b.ReportAllocs()

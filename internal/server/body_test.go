@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestABodyOnASlowLinkArrivesAndKeepsItsWholeTimeout(t *testing.T) {
@@ -31,7 +30,7 @@ func TestABodyOnASlowLinkArrivesAndKeepsItsWholeTimeout(t *testing.T) {
 
 func TestABodyThatTricklesIsCut(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{BodyTime: 5 * time.Second}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{BodyTime: 5 * time.Second}})
 		began := time.Now()
 		c := f.dial()
 		c.send("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 100000\r\n\r\n")

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 // Requests that a web page can make its user's browser send must change nothing, at any endpoint.
 func TestWebPagesChangeNothing(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		bodies := map[string]string{
 			"/proposer/client-request": `{"client_id": 1, "command_id": 1, "payload": 7}`,
 			"/v1/list":                 `{"value": 7}`,
@@ -40,7 +39,7 @@ func TestWebPagesChangeNothing(t *testing.T) {
 // Old clients send any Content-Type, or none.
 func TestTheOldClientSendsAnyContentType(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		for _, header := range []string{"X-None: 1", "Content-Type: application/json", "Content-Type: text/plain", "Content-Type: application/x-www-form-urlencoded"} {
 			if code, _, answer := f.call("POST", "/proposer/client-request", `{"client_id": 1, "command_id": 1, "payload": 7}`, header); code != 200 {
 				t.Errorf("%s: %d %s", header, code, answer)
@@ -52,7 +51,7 @@ func TestTheOldClientSendsAnyContentType(t *testing.T) {
 // A page that sends the token was given it.
 func TestWithATokenPagesMayDoEverything(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret"})
 		page := []string{"Accept-Language: en", "Origin: http://tools.example", "Content-Type: text/plain"}
 		code, header, answer := f.call("POST", "/v1/list", `{"value": 7}`, page...)
 		checkFailure(t, "without the token", code, header, answer, 401, "unauthorized", notDone, "token")
@@ -75,7 +74,7 @@ func TestOnlyPublicReadsTakeAnUnknownNameFromABrowser(t *testing.T) {
 			{"192.0.2.1:0", Options{Token: "secret", PublicReads: true}, 200},
 			{"127.0.0.1:0", Options{Token: "secret", PublicReads: true}, 401},
 		} {
-			c.options.Engine = servertest.New()
+			c.options.Engine = newFakeEngine()
 			f := serveAt(t, c.address, c.options)
 			if code, _, answer := f.call("GET", "/v1/list", "", "Accept-Language: en", "Host: page.example"); code != c.want {
 				t.Errorf("%+v: %d %s", c, code, answer)

@@ -19,7 +19,6 @@ import (
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/size"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/internal/sys/logger"
 	"paxos/protocol"
 )
@@ -71,7 +70,7 @@ func (f *testServer) awaitFreeMemory() {
 
 func TestTheHeadersOfPlainValuesDecide(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.ships(0, "", asText)
 		f.ships(1, "[1,2]", `Content-Type: Text/Plain; charset="UTF-8"`)
 		f.ships(1, "[1,2]", asNDJSON, "Content-Encoding: identity")
@@ -92,7 +91,7 @@ func TestTheHeadersOfPlainValuesDecide(t *testing.T) {
 
 func TestTheLabelsOfOtherLibrariesAreAccepted(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.ships(2, "1\n\n2\n", "Content-Type: application/jsonl")
 		f.ships(1, "ascii", asText+"; charset=ISO-8859-1")
 		f.equal(f.get("/v1/list?format=ndjson"), "1\n2\n\"ascii\"")
@@ -101,7 +100,7 @@ func TestTheLabelsOfOtherLibrariesAreAccepted(t *testing.T) {
 
 func TestOneBadLineDoesNotCostTheOthersOfALenientBatch(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		long := strings.Repeat("x", protocol.MaxPayload-2)
 		body := "a\ncaf\xe9\n" + long + "y\nb\n"
 		for query, want := range map[string]string{"?lenient=false": "?lenient=true", "?lenient=1": "true or false", "?lenient": "true or false"} {
@@ -120,7 +119,7 @@ func TestOneBadLineDoesNotCostTheOthersOfALenientBatch(t *testing.T) {
 func TestByDefaultABadLineAmongOthersIsKeptAndReported(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		f := newTestServer(t, servertest.New(), Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		f := newTestServer(t, newFakeEngine(), Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		for _, c := range []struct{ query, body, header, answer string }{
 			{"", "a\nb", asText, `{"count": 2}`},
 			{"?lenient=false", "c\nd", asText, `{"count": 2}`},
@@ -146,7 +145,7 @@ func TestByDefaultABadLineAmongOthersIsKeptAndReported(t *testing.T) {
 func TestRefusedBatchesAreCountedAndLoggedAtABoundedRate(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		f := newTestServer(t, servertest.New(), Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
+		f := newTestServer(t, newFakeEngine(), Options{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		counts := func(n int) {
 			t.Helper()
 			if want := fmt.Sprintln("\npaxos_http_refused_batches_total", n); !strings.Contains(f.get("/metrics"), want) {
@@ -188,7 +187,7 @@ func TestABusyServerAsksAShipperToRetry(t *testing.T) {
 		"engine":   func(f *testServer) { f.engine.Before = func(context.Context, string) error { return node.ErrBusy } },
 	} {
 		testbed.Test(t, func(t *testing.T) {
-			f := newTestServer(t, servertest.New(), Options{})
+			f := newTestServer(t, newFakeEngine(), Options{})
 			occupy(f)
 			status, header, answer := f.call("POST", "/v1/values?timeout=1s", strings.Repeat("x", 2*smallBody), asText)
 			checkFailure(t, cause, status, header, answer, 503, "busy", notDone, "")
@@ -203,7 +202,7 @@ func TestABusyServerAsksAShipperToRetry(t *testing.T) {
 // A body of unknown length reserves the limit.
 func TestTwoOfVectorsLargestBatchesFitAtOnce(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		body := strings.Repeat(mebibyte, 11)
 		senders := []*raw{f.dial(), f.dial()}
 		for _, c := range senders {
@@ -219,7 +218,7 @@ func TestTwoOfVectorsLargestBatchesFitAtOnce(t *testing.T) {
 
 func TestARefusedBodyAppendsNothing(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "user", ReadToken: "reader"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "user", ReadToken: "reader"})
 		good := numberLines(3000)
 		packed := gzipped(good)
 		for _, c := range []struct {
@@ -263,7 +262,7 @@ func TestARefusedBodyAppendsNothing(t *testing.T) {
 func TestTheLimitOfPlainValuesCountsDecompressedBytes(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const lines = maxBulkBytes >> 20
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.ships(lines, strings.Repeat(mebibyte, lines), asNDJSON)
 		c := f.dial()
 		c.send(bulkHead(asText, fmt.Sprint("Content-Length: ", maxBulkBytes+1)))
@@ -285,7 +284,7 @@ func TestTheLimitOfPlainValuesCountsDecompressedBytes(t *testing.T) {
 func TestAfterTheFirstPartEveryErrorIsUnknown(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		check := func(cause error, goodParts int) {
-			e := servertest.New()
+			e := newFakeEngine()
 			left := goodParts
 			e.Before = func(context.Context, string) error {
 				if left--; left == -1 {
@@ -331,7 +330,7 @@ func TestTheErrorForALostMajorityKeepsTheCountOfPlainValues(t *testing.T) {
 func TestEachPartIsBoundedAndGetsTheWholeTimeout(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const wait = time.Second
-		e := servertest.New()
+		e := newFakeEngine()
 		parts := 0
 		e.Before = func(context.Context, string) error {
 			parts++
@@ -355,8 +354,8 @@ func TestEachPartIsBoundedAndGetsTheWholeTimeout(t *testing.T) {
 func TestACrowdOfCompressedBodiesWaitsWithoutMemory(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const senders = 40
-		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
-		f := newTestServer(t, e.Engine, Options{Engine: e})
+		e := &heldEngine{fakeEngine: newFakeEngine(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.fakeEngine, Options{Engine: e})
 		body := gzipped(mebibyte)
 		before := liveBytes()
 		var crowd sync.WaitGroup
@@ -376,8 +375,8 @@ func TestACrowdOfCompressedBodiesWaitsWithoutMemory(t *testing.T) {
 func TestSmallBatchesAreAppendedAtTheSameTime(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const senders = 20
-		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
-		f := newTestServer(t, e.Engine, Options{Engine: e})
+		e := &heldEngine{fakeEngine: newFakeEngine(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.fakeEngine, Options{Engine: e})
 		var crowd sync.WaitGroup
 		for range senders {
 			crowd.Go(func() { f.ships(1, strings.Repeat("x", 3*smallBody), asText) })
@@ -394,7 +393,7 @@ func TestSmallBatchesAreAppendedAtTheSameTime(t *testing.T) {
 func TestTinyValuesTakeNoMoreMemoryThanTheirText(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		body := strings.Repeat("1\n", 1<<19)
-		e := servertest.New()
+		e := newFakeEngine()
 		var during int64
 		e.Before = func(context.Context, string) error {
 			during = liveBytes()
@@ -412,7 +411,7 @@ func TestTinyValuesTakeNoMoreMemoryThanTheirText(t *testing.T) {
 func TestStalledShippersDoNotDelayOtherAppends(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const buffer = 4 * smallBody
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{AllBodiesBytes: 30 * buffer}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{AllBodiesBytes: 30 * buffer}})
 		for range 50 {
 			f.dial().send(bulkHead(asText, "Transfer-Encoding: chunked") + "fffff\r\n" + strings.Repeat("x", buffer-1))
 		}

@@ -12,7 +12,6 @@ import (
 	"paxos/internal/lab/testutil/chromium"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/proposer"
 	"paxos/protocol"
 )
@@ -40,7 +39,7 @@ func TestThePage(t *testing.T) {
 	}
 
 	t.Run("appended text stays text", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), quick)
+		f := newTestServer(t, newFakeEngine(), quick)
 		p := open(t, f)
 		p.Wait(`!document.getElementById("cluster").hidden`)
 		for i, value := range []string{`<img src=x onerror="document.title='markup'">`, "-12345678901234567890123", "</script><script>alert(1)</script>", "007"} {
@@ -58,7 +57,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("trimmed entries leave the page", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), quick)
+		f := newTestServer(t, newFakeEngine(), quick)
 		f.post("/v1/list", `{"values": ["a", "b", "c"]}`)
 		p := open(t, f)
 		p.Wait(`document.querySelectorAll("#entries li").length === 3`)
@@ -93,7 +92,7 @@ func TestThePage(t *testing.T) {
 	t.Run("a follower needs only its leader", func(t *testing.T) {
 		e := newLinkedEngine(1, 1, 1, 1)
 		e.SetLeader(2)
-		p := open(t, newTestServer(t, e.Engine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
+		p := open(t, newTestServer(t, e.fakeEngine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
 			return []PeerStatus{{ID: 2, Connected: true}, {ID: 3}, {ID: 4}, {ID: 5}}
 		}}))
 		p.Wait(`!document.getElementById("cluster").hidden`)
@@ -105,7 +104,7 @@ func TestThePage(t *testing.T) {
 	t.Run("the leader warns of a follower below its reserve", func(t *testing.T) {
 		e := newLinkedEngine(1, 1)
 		e.Followers = []proposer.Follower{{ID: 2}, {ID: 3, Low: true}}
-		p := open(t, newTestServer(t, e.Engine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
+		p := open(t, newTestServer(t, e.fakeEngine, Options{Limits: quick.Limits, PeerStatus: func() []PeerStatus {
 			return []PeerStatus{{ID: 2, Connected: true}, {ID: 3, Connected: true}}
 		}}))
 		p.Wait(`!document.getElementById("cluster").hidden`)
@@ -121,7 +120,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("a stuck server says so", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), quick)
+		f := newTestServer(t, newFakeEngine(), quick)
 		p := open(t, f)
 		p.Wait(`document.querySelector("#state.good")?.innerText === "Server 1 leads, and 1 of 1 voters are connected."`)
 		f.engine.SetUnanswered(time.Minute)
@@ -129,7 +128,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("what is wrong comes with its remedy", func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}, {ID: 3, Address: "127.0.0.1:5002", Voter: true}}
 		engine.Followers = []proposer.Follower{{ID: 1, Applied: 1}, {ID: 2, Applied: 1}}
 		engine.SetStale(time.Hour)
@@ -159,7 +158,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("a witness shows no list, and members of other kinds have their own remedy", func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		engine.Members = []node.Member{
 			{ID: 3, Address: "127.0.0.1:5002", Voter: true, Kind: protocol.KindWitness}, // this server
 			{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 4, Address: "127.0.0.1:5003", Kind: protocol.KindLearner},
@@ -179,7 +178,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("without the token it shows only whether the server works", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: quick.Limits, Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: quick.Limits, Token: "secret"})
 		if code, _, answer := f.call("POST", "/v1/list", `{"value": "private"}`, "Authorization: Bearer secret"); code != http.StatusOK {
 			t.Fatal(answer)
 		}
@@ -201,7 +200,7 @@ func TestThePage(t *testing.T) {
 	})
 
 	t.Run("with public reads it is read-only until it has the token", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: quick.Limits, Token: "secret", PublicReads: true})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: quick.Limits, Token: "secret", PublicReads: true})
 		if code, _, answer := f.call("POST", "/v1/list", `{"value": "public"}`, "Authorization: Bearer secret"); code != http.StatusOK {
 			t.Fatal(answer)
 		}
@@ -230,7 +229,7 @@ func TestBrowsersBehindNginx(t *testing.T) {
 	b := chromium.Start(t)
 
 	t.Run("the page works under a prefix", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		p := b.Open(t)
 		p.Go(strings.TrimSuffix(startNginx(t, f), "/"))
 		p.Wait(`!document.getElementById("cluster").hidden`)
@@ -241,7 +240,7 @@ func TestBrowsersBehindNginx(t *testing.T) {
 	})
 
 	t.Run("an EventSource misses nothing when its server refuses it for a while", func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{MaxStale: 50 * time.Millisecond}}) // so that the watch ends soon
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{MaxStale: 50 * time.Millisecond}}) // so that the watch ends soon
 		p := b.Open(t)
 		p.Go(startNginx(t, f))
 		p.Eval(`seen = []; ends = 0; source = new EventSource("v1/watch");

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestPagesOfOtherOriginsReadResponsesOnlyWithAToken(t *testing.T) {
@@ -29,7 +28,7 @@ func TestPagesOfOtherOriginsReadResponsesOnlyWithAToken(t *testing.T) {
 			{Options{AdminToken: "admin"}, "GET /v1/list", token, false},
 		} {
 			method, path, _ := strings.Cut(c.request, " ")
-			code, header, _ := newTestServer(t, servertest.New(), c.options).call(method, path, "", "Origin: http://tools.example", c.header)
+			code, header, _ := newTestServer(t, newFakeEngine(), c.options).call(method, path, "", "Origin: http://tools.example", c.header)
 			if readable := header.Get("Access-Control-Allow-Origin") == "*"; readable != c.readable {
 				t.Errorf("%+v: status %d, %v", c, code, header)
 			}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 // watchBody begins a watch, and returns its body.
@@ -26,7 +25,7 @@ func (f *testServer) watchBody(query string) io.Reader {
 
 func TestAServerThatIsOutOfDateEndsItsWatches(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/list", `{"value": 7}`)
 		before := f.watchBody("?from=0")
 		f.engine.SetStale(time.Hour)
@@ -41,7 +40,7 @@ func TestAServerThatIsOutOfDateEndsItsWatches(t *testing.T) {
 
 func TestARemovedServerRefusesWatches(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		engine.Removed = true
 		engine.SetStale(time.Hour)
 		newTestServer(t, engine, Options{}).fails("GET", "/v1/watch", "", 503, "unavailable", notDone, "removed")
@@ -50,7 +49,7 @@ func TestARemovedServerRefusesWatches(t *testing.T) {
 
 func TestAServerThatIsCutOffDoesNotWait(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		var calls atomic.Int64
 		engine.Before = func(context.Context, string) error { calls.Add(1); return nil }
 		f := newTestServer(t, engine, Options{})
@@ -101,7 +100,7 @@ func TestAServerThatIsCutOffDoesNotWait(t *testing.T) {
 
 func TestARequestForAnotherClusterIsRefused(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		_, header, _ := f.call("GET", "/v1/list", "")
 		own := header.Get("Paxos-Cluster")
 		f.equal(own, "0000000000000007")

@@ -23,7 +23,7 @@
 //	metrics.go    the metrics of this package
 //	errors.go     the status, code, message and outcome of each error
 //
-// Requests are executed by an [Engine]: an engine.List, or a servertest.Engine in tests.
+// Requests are executed by an [Engine]: an engine.List, or a list in memory in some tests.
 //
 // # Resource limits
 //

@@ -13,14 +13,13 @@ import (
 
 	"paxos/internal/core/section"
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
 // Readers must get a list without gaps while it grows and its chunks leave memory.
 func TestReadingContinuesWhileTheListGrowsAndIsCheckpointed(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3000)
 		f := newTestServer(t, e, Options{})
 		watched, closeIt := f.events("/v1/watch?from=0")
@@ -79,7 +78,7 @@ func checkWhole(t *testing.T, f *testServer) {
 // ends at the length that it names, even if the list grows in the meantime.
 func TestTheEndOfAnAnswerIsFixedAtItsStart(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 400_000) // more than a connection holds, so that the handler is still running
 		f := newTestServer(t, e, Options{})
 		resp, err := f.client.Get("http://" + f.addr + "/v1/list?format=ndjson")
@@ -96,7 +95,7 @@ func TestTheEndOfAnAnswerIsFixedAtItsStart(t *testing.T) {
 
 func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 10)
 		f := newTestServer(t, e, Options{})
 		barriers := 0
@@ -133,7 +132,7 @@ func TestHeadersOfReadsTellHowOldTheyMayBe(t *testing.T) {
 
 func TestAListThatFitsIntoOnePieceHasItsLengthInTheHeader(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 20000)
 		f := newTestServer(t, e, Options{})
 		for _, format := range []string{"json", "ndjson"} {
@@ -151,7 +150,7 @@ func TestAListThatFitsIntoOnePieceHasItsLengthInTheHeader(t *testing.T) {
 }
 
 // withSection is an engine that can read one section: value 1030.
-type withSection struct{ *servertest.Engine }
+type withSection struct{ *fakeEngine }
 
 func (withSection) Sections(at section.Place, use func(section.Section) bool) bool {
 	found := at == section.Place{Chunk: 1, Skip: 6} // nothing ahead
@@ -163,7 +162,7 @@ func (withSection) Sections(at section.Place, use func(section.Section) bool) bo
 
 func TestAChunkIsReadWholeOnlyWithoutItsSection(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3000)
 		f := newTestServer(t, e, Options{Engine: withSection{e}})
 		for wholeChunks, index := range []string{"1030", "1031"} {

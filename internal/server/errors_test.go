@@ -10,13 +10,12 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
 // failing returns an engine whose methods fail with *err.
-func failing(err *error) *servertest.Engine {
-	e := servertest.New()
+func failing(err *error) *fakeEngine {
+	e := newFakeEngine()
 	e.Before = func(context.Context, string) error { return *err }
 	return e
 }
@@ -92,8 +91,8 @@ func TestAChangeThatTakesTooLongIsUnknown(t *testing.T) {
 }
 
 // stuck returns an engine that responds only after release is closed or the request's time is over.
-func stuck(release chan struct{}, entered chan<- time.Duration) *servertest.Engine {
-	e := servertest.New()
+func stuck(release chan struct{}, entered chan<- time.Duration) *fakeEngine {
+	e := newFakeEngine()
 	e.Before = func(ctx context.Context, _ string) error {
 		deadline, _ := ctx.Deadline()
 		entered <- time.Until(deadline)
@@ -162,7 +161,7 @@ func TestTooManyAppendsAreTurnedAway(t *testing.T) {
 // so their memory must not be reused for another request.
 func TestValuesOfAFailedAppendStayAsTheyWere(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := &keeper{Engine: servertest.New()}
+		e := &keeper{fakeEngine: newFakeEngine()}
 		f := newTestServer(t, nil, Options{Engine: e})
 		for i := range 50 {
 			f.fails("POST", "/v1/list", fmt.Sprintf(`{"value": %d}`, 100+i), 503, "timeout", "unknown", "")
@@ -176,7 +175,7 @@ func TestValuesOfAFailedAppendStayAsTheyWere(t *testing.T) {
 }
 
 type keeper struct {
-	*servertest.Engine
+	*fakeEngine
 	kept [][][]byte
 }
 
@@ -187,7 +186,7 @@ func (e *keeper) Append(_ context.Context, payloads [][]byte) ([]node.Placed, er
 
 // membership is an engine whose members can be changed.
 type membership struct {
-	*servertest.Engine
+	*fakeEngine
 	asked string
 	err   error
 }
@@ -213,14 +212,14 @@ func (m *membership) ReplaceMember(_ context.Context, id protocol.NodeID, addres
 }
 
 func (m *membership) Status() node.Status {
-	st := m.Engine.Status()
+	st := m.fakeEngine.Status()
 	st.Changing = true
 	return st
 }
 
 func TestMembersCanBeChanged(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		m := &membership{Engine: servertest.New()}
+		m := &membership{fakeEngine: newFakeEngine()}
 		f := newTestServer(t, nil, Options{Engine: m})
 		want := `{"members":[{"id":1,"address":"127.0.0.1:5000","voter":true}],"changing":true,` +
 			`"first":[{"id":1,"address":"127.0.0.1:5000","voter":true}],"cluster":"0000000000000007"}`
@@ -269,7 +268,7 @@ func TestMembersCanBeChanged(t *testing.T) {
 		f.fails("POST", "/v1/members", `{"remove": 1}`, 409, "conflict", "not_done", "another change")
 		m.err = node.ErrUnknown
 		f.fails("POST", "/v1/members", `{"remove": 1}`, 503, "timeout", "unknown", "")
-		plain := newTestServer(t, servertest.New(), Options{})
+		plain := newTestServer(t, newFakeEngine(), Options{})
 		plain.equal(plain.get("/v1/members"), strings.Replace(want, `"changing":true`, `"changing":false`, 1))
 		m.Before = func(_ context.Context, method string) error { return node.ErrRemoved }
 		f.fails("GET", "/v1/members?timeout=1s", "", 503, "unavailable", "not_done", "removed") // it has only old members
@@ -278,19 +277,19 @@ func TestMembersCanBeChanged(t *testing.T) {
 
 func TestALearnerIsAddedAndPromoted(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
-		first := `{"id":1,"address":"127.0.0.1:5000","voter":true}`
+		f := soleServer(t, clusterOptions{})
+		first := `{"id":1,"address":"` + f.addr + `","voter":true}`
 		want := func(second string) string {
-			return `{"members":[` + first + `,` + second + `],"changing":false,"first":[` + first + `],"cluster":"0000000000000007"}`
+			return `{"members":[` + first + `,` + second + `],"changing":false,"first":[` + first + `],"cluster":"` + f.server.engine.Status().Cluster.String() + `"}`
 		}
 		f.equal(f.post("/v1/members", `{"add": "h:1", "kind": "learner"}`), want(`{"id":2,"address":"h:1","voter":false,"kind":"learner"}`))
-		f.equal(f.post("/v1/members", `{"promote": 2}`), want(`{"id":2,"address":"h:1","voter":true}`))
+		f.equal(f.post("/v1/members", `{"promote": 2}`), want(`{"id":2,"address":"h:1","voter":false}`)) // it votes once it has caught up
 	})
 }
 
 func TestAWitnessAnswersNoRequestsForTheList(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Witness: true})
+		f := newTestServer(t, newFakeEngine(), Options{Witness: true})
 		for _, path := range []string{"/v1/list?consistency=local", "/v1/list/0", "/v1/list/length", "/v1/watch", "/v1/backup", "/readyz"} {
 			f.fails("GET", path, "", 503, "unavailable", "not_done", "witness")
 		}

@@ -13,7 +13,6 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
@@ -40,9 +39,15 @@ func withoutMajority(t *testing.T, limits Limits) *testServer {
 	return leader.testServer
 }
 
+// openSession returns the id of the session that a body names.
+func (f *testServer) openSession(body string) string {
+	f.t.Helper()
+	return regexp.MustCompile(`[0-9]+`).FindString(f.post("/v1/sessions", body))
+}
+
 // inSession opens a session, and returns a function that makes the body of an append in it.
 func (f *testServer) inSession() func(seq int, values string) string {
-	client := regexp.MustCompile(`[0-9]+`).FindString(f.post("/v1/sessions", `{}`))
+	client := f.openSession(`{}`)
 	return func(seq int, values string) string {
 		return fmt.Sprintf(`{"client": %s, "seq": %d, "values": [%s]}`, client, seq, values)
 	}
@@ -56,7 +61,7 @@ func appending(body string) badRequest { return badRequest{line: "POST /v1/list"
 
 // refusedBy returns the preparation for a request that the front end refuses by itself.
 func refusedBy(o Options, r badRequest) func(*testing.T) (*testServer, badRequest) {
-	return func(t *testing.T) (*testServer, badRequest) { return newTestServer(t, servertest.New(), o), r }
+	return func(t *testing.T) (*testServer, badRequest) { return newTestServer(t, newFakeEngine(), o), r }
 }
 
 // refusedByEngine returns the preparation for a request that a new real engine refuses.
@@ -166,12 +171,12 @@ var provocations = []provocation{
 		return s.testServer, appending(`{"value": 1}`)
 	}},
 	{"unavailable", "too many connections", func(t *testing.T) (*testServer, badRequest) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Connections: 1}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Connections: 1}})
 		f.watchBody("?from=0")
 		return f, badRequest{line: "GET /v1/list", mentions: "too many connections"}
 	}},
 	{"damaged", "damaged part", func(t *testing.T) (*testServer, badRequest) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 2*protocol.ChunkEntries)
 		return newTestServer(t, e, Options{Engine: withoutFirstChunk{e}}), badRequest{line: "GET /v1/list/0"}
 	}},

@@ -8,11 +8,10 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/core/large"
-	"paxos/internal/server/servertest"
 )
 
 func TestAnEventIsEncodedOnceForAllWatchers(t *testing.T) {
-	e := servertest.New()
+	e := newFakeEngine()
 	fill(t, e, 3)
 	var r recentEvents
 	first, _ := r.from(1, e.View())
@@ -24,7 +23,7 @@ func TestAnEventIsEncodedOnceForAllWatchers(t *testing.T) {
 
 func TestRecentEventsAreThoseOfTheList(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		var r recentEvents
 		var events []string // empty for a large value
 		for range rapid.IntRange(1, 30).Draw(t, "steps") {

@@ -5,12 +5,11 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestOnlyAFullEventSourceGetsItsPositionAsAnEvent(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/list", `{"value": 7}`)
 		f.engine.SetStale(time.Hour) // each watch ends by itself
 		const (

@@ -7,12 +7,11 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
 type ofFounding struct {
-	*servertest.Engine
+	*fakeEngine
 	id protocol.FoundingID
 }
 
@@ -31,7 +30,7 @@ func TestAnEventSourceResumesOnlyInItsFounding(t *testing.T) {
 		{2, id, http.StatusConflict, false},
 		{0, id, http.StatusOK, false}, // it is told to try again
 	} {
-		s := httptest.NewServer(New(Options{Engine: ofFounding{servertest.New(), c.founding}}).Handler())
+		s := httptest.NewServer(New(Options{Engine: ofFounding{newFakeEngine(), c.founding}}).Handler())
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, s.URL+pathWatch, nil)
 		ensure.NoError(t, err)
 		request.Header = http.Header{"Accept": {mediaEvents}, "Cache-Control": {"no-cache"}, "Last-Event-Id": {c.last}}

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"paxos/internal/server/servertest"
 )
 
 // FuzzQuery checks that a query is either read correctly or refused as a bad request.
@@ -22,7 +20,7 @@ func FuzzQuery(f *testing.F) {
 		f.Add(query)
 	}
 	names := []string{"from", "limit", "at", "consistency", "format", "timeout"}
-	s := New(Options{Engine: servertest.New(), Limits: Limits{Wait: time.Second, MaxWait: time.Minute}})
+	s := New(Options{Engine: newFakeEngine(), Limits: Limits{Wait: time.Second, MaxWait: time.Minute}})
 	f.Fuzz(func(t *testing.T, query string) {
 		r := (&http.Request{URL: &url.URL{RawQuery: query}, Header: http.Header{}}).WithContext(context.Background())
 		x := &exchange{r: r, s: s}

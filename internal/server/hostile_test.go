@@ -15,7 +15,6 @@ import (
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/size"
-	"paxos/internal/server/servertest"
 )
 
 // raw is a connection on which a test can send anything.
@@ -73,10 +72,10 @@ func TestSlowHeadersAndSlowBodiesAreCut(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const headerTime, bodyTime = 5 * time.Second, 10 * time.Second
 		began := time.Now()
-		h := newTestServer(t, servertest.New(), Options{Limits: Limits{HeaderTime: headerTime}})
+		h := newTestServer(t, newFakeEngine(), Options{Limits: Limits{HeaderTime: headerTime}})
 		silent, headers := h.dial(), h.dial()
 		headers.send("GET /v1/list HTTP/1.1\r\nHost: x\r\nX-A: ")
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{BodyTime: bodyTime}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{BodyTime: bodyTime}})
 		body, chunked, get := f.dial(), f.dial(), f.dial()
 		body.send("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\n{\"value\"")
 		chunked.send("POST /v1/list HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n{\"val")
@@ -112,7 +111,7 @@ func TestTheTimeForABodyDoesNotEndTheWait(t *testing.T) {
 
 // The sockets are real: a kernel resets a connection that is closed with unread data, and the response must survive that.
 func TestAGigabyteIsRefusedUnread(t *testing.T) {
-	f := newTestServer(t, servertest.New(), Options{})
+	f := newTestServer(t, newFakeEngine(), Options{})
 	announced := f.dial()
 	announced.send("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 1073741824\r\n\r\n")
 	announced.fails("announced", 413, "too_large", "the limit is 1048576 bytes")
@@ -141,7 +140,7 @@ func TestAGigabyteIsRefusedUnread(t *testing.T) {
 
 func TestWhatIsNoRequestIsRefused(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		for text, want := range map[string]int{
 			"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\n\r\n": 400,
 			"GET\r\n\r\n":                              400,
@@ -168,7 +167,7 @@ func TestWhatIsNoRequestIsRefused(t *testing.T) {
 
 func TestWrongPathsAndMethodsAreAnsweredInJSON(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		for _, path := range []string{"/", "/v1", "/v1/", "/v1/lists", "//v1/list", "/v1//list", "/v1/./list", "/v1/x/../list", "/v1/list/", "/v1/list/1/2", "/V1/list", "/peer", "/%2e%2e/x", "/v1/status/"} {
 			f.fails("GET", path, "", 404, "not_found", "not_done", "no such path")
 			f.fails("POST", path, "{}", 404, "not_found", "not_done", "no such path")
@@ -209,7 +208,7 @@ func TestWrongPathsAndMethodsAreAnsweredInJSON(t *testing.T) {
 
 func TestHeadIsGetWithoutABody(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3000)
 		f := newTestServer(t, e, Options{})
 		for _, path := range []string{"/v1/list", "/v1/list/5", "/v1/list/length", "/v1/status", "/v1/watch", "/server_id", "/healthz", "/v1/list?at=1,2"} {
@@ -227,7 +226,7 @@ func TestHeadIsGetWithoutABody(t *testing.T) {
 func TestTheTokenIsAskedForEverywhereButForHealth(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		peer := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })
-		f := newTestServer(t, servertest.New(), Options{Token: "secret", Peer: peer})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret", Peer: peer})
 		for _, rt := range append(routeNames(), "GET /nothing") {
 			method, path, _ := strings.Cut(rt, " ")
 			for _, headers := range [][]string{nil, {"Authorization: Bearer wrong"}, {"Authorization: secret"}, {"Authorization: Basic secret"}, {"Authorization: Bearer "}, {"Authorization: Bearer secret2"}} {
@@ -255,7 +254,7 @@ func TestTheTokenIsAskedForEverywhereButForHealth(t *testing.T) {
 // The body of a request without a token is not read.
 func TestABodyWithoutATokenIsNotRead(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret"})
 		c := f.dial()
 		c.send("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n")
 		c.fails("no token", 401, "unauthorized", "token")
@@ -264,7 +263,7 @@ func TestABodyWithoutATokenIsNotRead(t *testing.T) {
 
 func TestAThousandIdleConnectionsAndAFullHouse(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Connections: 1000}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Connections: 1000}})
 		var idle []*raw
 		for i := range 1000 {
 			c := f.dial()
@@ -343,7 +342,7 @@ func TestWhereAllStayBusyFurtherConnectionsAreRefused(t *testing.T) {
 // Silent connections must not keep others out.
 func TestSilentConnectionsGiveWay(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Connections: 4, ConnectTime: time.Millisecond, HeaderTime: time.Hour}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Connections: 4, ConnectTime: time.Millisecond, HeaderTime: time.Hour}})
 		silent := make([]*raw, 50)
 		for i := range silent {
 			silent[i] = f.dial()
@@ -355,7 +354,7 @@ func TestSilentConnectionsGiveWay(t *testing.T) {
 
 func TestBodiesAreBoundedAltogether(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{AllBodiesBytes: 300 << 10}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{AllBodiesBytes: 300 << 10}})
 		slow := f.dial()
 		slow.send(fmt.Sprintf("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", 250<<10, strings.Repeat(" ", 200<<10)))
 		eventually(t, func() bool { return f.server.bodies.used.Load() >= 200<<10 })
@@ -374,7 +373,7 @@ func TestBodiesAreBoundedAltogether(t *testing.T) {
 
 func TestASmallBodyHoldsNoLargeBuffer(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/list", strings.Repeat(" ", 900<<10)+`{"value": 1}`)
 		eventually(t, func() bool { return f.server.bodies.used.Load() == 0 })
 		slow := f.dial()
@@ -398,7 +397,7 @@ func eventually(t testing.TB, ok func() bool) {
 // At the small size, a fourth as many are enough.
 func TestSlowReadersHoldNoMemoryAndAreCut(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		long := bytes.Repeat([]byte("x"), 8000)
 		long[0], long[len(long)-1] = '"', '"'
 		batch := make([][]byte, 100)
@@ -450,7 +449,7 @@ func liveBytes() int64 {
 
 func TestADamagedChunkBreaksTheAnswerOff(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 50_000)
 		e.Damage(10)
 		e.Damage(40)
@@ -472,7 +471,7 @@ func TestADamagedChunkBreaksTheAnswerOff(t *testing.T) {
 
 func TestWatchersAreBounded(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Watches: 2}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Watches: 2}})
 		_, closeA := f.events("/v1/watch")
 		_, closeB := f.events("/v1/watch")
 		defer closeB()

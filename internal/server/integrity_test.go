@@ -11,7 +11,6 @@ import (
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
 	"paxos/internal/node/meter"
-	"paxos/internal/server/servertest"
 	"paxos/storage"
 )
 
@@ -23,7 +22,7 @@ func TestTheStatusHasTheIntegrityOfTheStore(t *testing.T) {
 				Recovering: true, Damaged: 2, Repairs: 3, ScrubbedAt: time.Date(2001, 2, 3, 4, 5, 6, 0, time.UTC), Problem: "rot", NeedsOperator: true,
 			},
 		} {
-			e := servertest.New()
+			e := newFakeEngine()
 			e.Integrity = integrity
 			f := newTestServer(t, e, Options{})
 			var got struct{ Integrity json.RawMessage }
@@ -42,7 +41,7 @@ func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
 			{Problem: problem, NeedsOperator: true}: true,
 			{Problem: problem, Damaged: 1}:          false,
 		} {
-			e := servertest.New()
+			e := newFakeEngine()
 			e.Integrity = integrity
 			f := newTestServer(t, e, Options{Token: "secret"})
 			if code, _, answer := f.call("GET", "/readyz", ""); (code == 503) != integrity.Recovering || (answer == "ok") == integrity.Recovering || strings.Contains(answer, problem) {
@@ -59,18 +58,18 @@ func TestReadinessNamesTheProblemOfTheStore(t *testing.T) {
 }
 
 // withoutFirstChunk is an engine whose first chunk is damaged, and has no intact copy.
-type withoutFirstChunk struct{ *servertest.Engine }
+type withoutFirstChunk struct{ *fakeEngine }
 
 func (e withoutFirstChunk) Chunk(n uint64) ([]byte, error) {
 	if n == 0 {
 		return nil, &storage.Damage{Part: storage.Part{Kind: storage.PartChunk}, Err: fmt.Errorf("read chunk 0: %w", storage.ErrCorrupt)}
 	}
-	return e.Engine.Chunk(n)
+	return e.fakeEngine.Chunk(n)
 }
 
 func TestOnlyReadsOfADamagedChunkFail(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3000)
 		e.Checkpoint()
 		f := newTestServer(t, e, Options{Engine: withoutFirstChunk{e}})
@@ -86,9 +85,9 @@ func TestOnlyReadsOfADamagedChunkFail(t *testing.T) {
 
 func TestARebuiltServerIsReadyOnceItVotes(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := &changingEngine{Engine: servertest.New()}
+		e := &changingEngine{fakeEngine: newFakeEngine()}
 		e.Integrity.RebuiltAt = time.Now()
-		f := newTestServer(t, e.Engine, Options{Engine: e})
+		f := newTestServer(t, e.fakeEngine, Options{Engine: e})
 		for i, step := range []struct{ voter, changing, ready bool }{{false, false, false}, {true, true, false}, {true, false, true}, {true, true, true}} {
 			e.voter.Store(step.voter)
 			e.changing.Store(step.changing)
@@ -100,12 +99,12 @@ func TestARebuiltServerIsReadyOnceItVotes(t *testing.T) {
 }
 
 type changingEngine struct {
-	*servertest.Engine
+	*fakeEngine
 	voter, changing atomic.Bool
 }
 
 func (e *changingEngine) Figures() (node.Figures, bool) {
-	f, known := e.Engine.Figures()
+	f, known := e.fakeEngine.Figures()
 	f.Self.Voter = e.voter.Load()
 	f.Changing = e.changing.Load()
 	return f, known

@@ -9,13 +9,12 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
 func TestBadBodiesSayWhatAndWhere(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		many := strings.TrimSuffix(strings.Repeat("0,", maxBatch+1), ",")
 		for body, message := range map[string]string{
 			``:                                "expected a JSON object at byte 0",
@@ -85,7 +84,7 @@ func TestBadBodiesSayWhatAndWhere(t *testing.T) {
 
 func TestValuesHaveALengthLimit(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		text, digits := strings.Repeat("x", protocol.MaxPayload-2), strings.Repeat("9", protocol.MaxPayload)
 		f.post("/v1/list", `{"values": ["`+text+`", `+digits+`]}`)
 		f.equal(f.get("/v1/list/1"), `{"index": 1, "value": `+digits+`}`)

@@ -12,14 +12,13 @@ import (
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
 	"paxos/internal/node/meter"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
 
 // linkedEngine is an engine that measures its links.
 type linkedEngine struct {
-	*servertest.Engine
+	*fakeEngine
 	links       []meter.Link
 	leaderHeard time.Duration
 	quorum      time.Duration
@@ -27,7 +26,7 @@ type linkedEngine struct {
 
 // newLinkedEngine returns server 1 with round trips, in milliseconds, to the voters 2, 3 and so on. 0 is not measured.
 func newLinkedEngine(trips ...int) *linkedEngine {
-	e := &linkedEngine{Engine: servertest.New()}
+	e := &linkedEngine{fakeEngine: newFakeEngine()}
 	for i, ms := range trips {
 		id := protocol.NodeID(i + 2)
 		e.Members = append(e.Members, node.Member{ID: id, Address: "127.0.0.1:500" + id.String(), Voter: true})
@@ -39,14 +38,14 @@ func newLinkedEngine(trips ...int) *linkedEngine {
 }
 
 func (e *linkedEngine) Status() node.Status {
-	st := e.Engine.Status()
+	st := e.fakeEngine.Status()
 	st.Links = e.links
 	st.QuorumRoundTrip = e.quorum
 	return st
 }
 
 func (e *linkedEngine) Figures() (node.Figures, bool) {
-	f, known := e.Engine.Figures()
+	f, known := e.fakeEngine.Figures()
 	f.Status = e.Status()
 	f.LeaderHeard = e.leaderHeard
 	return f, known
@@ -59,7 +58,7 @@ func serverWithBadLinks(t *testing.T, o Options) *testServer {
 	o.PeerStatus = func() []PeerStatus {
 		return []PeerStatus{{ID: 2, Connected: true}, {ID: 3, Connected: true}, {ID: 4}, {ID: 5, Connected: true, QueuedBytes: 70}}
 	}
-	return newTestServer(t, e.Engine, o)
+	return newTestServer(t, e.fakeEngine, o)
 }
 
 func TestStatusAndMetricsShowBadLinks(t *testing.T) {
@@ -116,7 +115,7 @@ func TestReadinessDependsOnTheLinks(t *testing.T) {
 				e.SetStale(c.stale)
 				e.leaderHeard = c.heard
 				e.quorum = c.quorum
-				f := newTestServer(t, e.Engine, Options{Engine: e})
+				f := newTestServer(t, e.fakeEngine, Options{Engine: e})
 				for path, want := range map[string]bool{"/readyz": c.ready, pathWatch: c.watches} {
 					if code, _, _ := f.call("HEAD", path, ""); (code == http.StatusOK) != want {
 						t.Errorf("%s has status %d", path, code)
@@ -133,7 +132,7 @@ func TestAnIdleWatchContinuesOverSlowLinks(t *testing.T) {
 		e.quorum = 2 * time.Second
 		e.SetStale(4 * time.Second)
 		// The server checks its age many times between two signs of life.
-		f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{MaxStale: time.Millisecond, Alive: 10 * time.Millisecond}})
+		f := newTestServer(t, e.fakeEngine, Options{Engine: e, Limits: Limits{MaxStale: time.Millisecond, Alive: 10 * time.Millisecond}})
 		_, err := io.CopyN(io.Discard, f.watchBody(""), 10*int64(len(": alive\n\n")))
 		must(t, err)
 	})

@@ -7,12 +7,11 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestMetricsTellOfRequestsAndOfTheEngine(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 10)
 		f := newTestServer(t, e, Options{Version: "v1", PeerStatus: func() []PeerStatus {
 			return []PeerStatus{{ID: 2, Connected: true, QueuedBytes: 3, Shed: 4}}
@@ -47,7 +46,7 @@ func TestMetricsTellOfRequestsAndOfTheEngine(t *testing.T) {
 // Clients' requests must not increase the number of metrics.
 func TestClientsCannotMakeMetrics(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		series := regexp.MustCompile(`(?m)^paxos_http_request_seconds_count`)
 		f.fails("GET", "/x", "", 404, "not_found", "not_done", "")
 		f.fails("BREW", "/v1/list", "", 405, "method_not_allowed", "not_done", "")

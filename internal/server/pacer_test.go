@@ -15,7 +15,6 @@ import (
 	"weak"
 
 	"paxos/internal/core/section"
-	"paxos/internal/server/servertest"
 	"paxos/list"
 )
 
@@ -147,7 +146,7 @@ func TestAYieldLetsInWhatHasArrivedFromTheNetwork(t *testing.T) {
 
 func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 20_000)
 		at := "/v1/list?at=" + strings.Repeat("7,", indexesPerTurn) + "19999"
 		s := New(Options{Engine: e})
@@ -172,7 +171,7 @@ func TestWatchesAndLongResponsesWaitForTheirTurns(t *testing.T) {
 
 // A View keeps values in memory that a checkpoint has released.
 func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
-	e := servertest.New()
+	e := newFakeEngine()
 	fill(t, e, 1)
 	x := &exchange{s: New(Options{Engine: e}), view: e.View()}
 	var held []uint64
@@ -187,7 +186,7 @@ func TestAResponseHoldsNoViewWhileItWaitsForATurn(t *testing.T) {
 
 // slowChunks is an engine whose reads of chunks wait.
 type slowChunks struct {
-	*servertest.Engine
+	*fakeEngine
 	waits, resume chan struct{}
 }
 
@@ -197,14 +196,14 @@ func (s slowChunks) Chunk(n uint64) ([]byte, error) {
 		<-s.resume
 	case <-s.resume:
 	}
-	return s.Engine.Chunk(n)
+	return s.fakeEngine.Chunk(n)
 }
 
 func (slowChunks) Sections(section.Place, func(section.Section) bool) bool { return false }
 
 func TestAReaderThatWaitsForTheDiskKeepsNoNewValuesInMemory(t *testing.T) {
 	for _, path := range []string{"/v1/watch?from=0", "/v1/watch?from=first", "/v1/list", "/v1/list/0", "/v1/list?at=0,1"} {
-		e := slowChunks{Engine: servertest.New(), waits: make(chan struct{}), resume: make(chan struct{})}
+		e := slowChunks{fakeEngine: newFakeEngine(), waits: make(chan struct{}), resume: make(chan struct{})}
 		grow := func() {
 			for range 3 {
 				_, err := e.Append(t.Context(), manyPayloads(500))
@@ -246,7 +245,7 @@ func TestAReaderThatWaitsForTheDiskKeepsNoNewValuesInMemory(t *testing.T) {
 
 // It runs in real time, because the pacer measures how long its readers compute.
 func TestEachOfManyWatchersGetsEveryValue(t *testing.T) {
-	e := servertest.New()
+	e := newFakeEngine()
 	f := newTestServer(t, e, Options{})
 	const watchers, values = 40, 3000
 	text := func(i int) string { return fmt.Sprintf(`"%0*d"`, i%900+1, i) }
@@ -301,7 +300,7 @@ func TestABackupPausesForAppendsButKeepsHalfOfItsTime(t *testing.T) {
 
 func TestTheCompressionOfABackupGivesWayOnlyWhileAppendsArrive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := New(Options{Engine: servertest.New()})
+		s := New(Options{Engine: newFakeEngine()})
 		defer s.logOwner.Close()
 		yields := 0
 		s.copies.yield = func() { yields++ }

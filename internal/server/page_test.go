@@ -9,7 +9,6 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
@@ -17,7 +16,7 @@ const acceptHTML = "Accept: text/html,application/xhtml+xml,application/xml;q=0.
 
 func TestOnlyBrowsersGetThePage(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret"})
 		code, header, body := f.call("GET", "/", "", acceptHTML)
 		if code != 200 || header.Get("Content-Type") != "text/html; charset=utf-8" || !strings.Contains(body, "<title>Paxos list") {
 			t.Errorf("a browser gets %d %v %.100s", code, header, body)
@@ -38,7 +37,7 @@ func TestOnlyBrowsersGetThePage(t *testing.T) {
 
 func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		engine.Members = []node.Member{{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true}}
 		engine.SetStale(time.Hour)
 		f := newTestServer(t, engine, Options{Token: "secret", PeerStatus: func() []PeerStatus { return []PeerStatus{{ID: 2, Address: "127.0.0.1:5001"}} }})
@@ -58,7 +57,7 @@ func TestWithoutTheTokenReadinessNamesNoMember(t *testing.T) {
 func TestPublicReadsOpenNothingElse(t *testing.T) {
 	reads := []string{"/v1/list", "/v1/list/length", "/v1/list/{index}", "/v1/watch", "/v1/retention", "/v1/status", "/v1/members"}
 	for _, public := range []bool{false, true} {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret", PublicReads: public})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret", PublicReads: public})
 		for _, rt := range routes {
 			if rt.open {
 				continue

@@ -13,7 +13,6 @@ import (
 
 	"paxos/internal/lab/testutil/chromium"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
@@ -132,7 +131,7 @@ func expireSessions(t *testing.T, f *testServer) {
 func TestThePageAppendsEachValueOnce(t *testing.T) {
 	b := chromium.Start(t)
 	run := func(name string, test func(t *testing.T, u *pageUser)) {
-		t.Run(name, func(t *testing.T) { test(t, openAsUser(t, b, newTestServer(t, servertest.New(), Options{}))) })
+		t.Run(name, func(t *testing.T) { test(t, openAsUser(t, b, newTestServer(t, newFakeEngine(), Options{}))) })
 	}
 	// doubts appends a text, and loses the response.
 	doubts := func(u *pageUser, text string) {
@@ -232,7 +231,7 @@ func TestThePageAppendsEachValueOnce(t *testing.T) {
 
 	run("a session is not used in another cluster", func(t *testing.T, u *pageUser) {
 		doubts(u, "7")
-		other := newTestServer(t, servertest.New(), Options{})
+		other := newTestServer(t, newFakeEngine(), Options{})
 		other.server.cluster = []string{"0123456789abcdef"}
 		other.post("/v1/list", other.inSession()(1, "8")) // with the same id and number
 		u.at.Store(other)
@@ -270,7 +269,7 @@ func TestThePageAppendsEachValueOnce(t *testing.T) {
 func TestThePageOutlivesItsServer(t *testing.T) {
 	b := chromium.Start(t)
 	open := func(t *testing.T) *pageUser {
-		e := servertest.New()
+		e := newFakeEngine()
 		e.Members = []node.Member{
 			{ID: 1, Address: "127.0.0.1:5000", Voter: true}, {ID: 2, Address: "127.0.0.1:5001", Voter: true},
 			{ID: 3, Address: "paxos-2.paxos.default.svc.cluster.local:5000", Voter: true},

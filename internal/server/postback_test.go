@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 	"paxos/protocol"
 )
 
@@ -23,7 +22,7 @@ func TestAValueThatWasReadCanBePostedBack(t *testing.T) {
 			`"` + strings.Repeat("<", protocol.MaxPayload-2) + `"`,
 			`"` + strings.Repeat("\u2028", (protocol.MaxPayload-2)/6) + `"`, // stored as an escape
 		} {
-			f := newTestServer(t, servertest.New(), Options{})
+			f := newTestServer(t, newFakeEngine(), Options{})
 			f.post("/v1/list", `{"value": `+value+`}`)
 			var entry struct{ Value json.RawMessage }
 			must(t, json.Unmarshal([]byte(f.get("/v1/list/0")), &entry))
@@ -41,7 +40,7 @@ func TestAValueThatWasReadCanBePostedBack(t *testing.T) {
 // The other fields of these responses would have no effect, although the client may expect one.
 func TestOtherResponsesCannotBePostedBack(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/list", `{"value": 7}`)
 		for _, c := range []struct{ get, post, field string }{
 			{"/v1/list", "/v1/list", "from"},

@@ -7,12 +7,11 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestHealthChecksMayUseOPTIONS(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret"})
 		check := func(path string, want int) {
 			t.Helper()
 			c := f.dial()
@@ -30,7 +29,7 @@ func TestHealthChecksMayUseOPTIONS(t *testing.T) {
 
 func TestAServerThatCannotServeClosesTheConnection(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Witness: true})
+		f := newTestServer(t, newFakeEngine(), Options{Witness: true})
 		c := f.dial()
 		c.send(postOf(`{"value": 1}`))
 		c.fails("an append", 503, "unavailable", "witness")
@@ -40,7 +39,7 @@ func TestAServerThatCannotServeClosesTheConnection(t *testing.T) {
 
 func TestAWatchAnnouncesItsKeepAlives(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Alive: 3 * time.Second}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Alive: 3 * time.Second}})
 		_, header, _ := f.call("HEAD", pathWatch, "")
 		f.equal(header.Get("Paxos-Alive-Ms"), "3000")
 	})
@@ -48,7 +47,7 @@ func TestAWatchAnnouncesItsKeepAlives(t *testing.T) {
 
 func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "secret"})
 		for header, want := range map[string]int{
 			"bearer secret": 200, "BEARER  secret": 200, "Bearer SECRET": 401, "Basic secret": 401, "secret": 401, "Bearer": 401,
 		} {
@@ -61,7 +60,7 @@ func TestTheSchemeOfATokenHasAnyCase(t *testing.T) {
 
 func TestAnEventSourceLearnsItsPositionAndCluster(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Watches: 1}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Watches: 1}})
 		f.post("/v1/list", `{"values": [7, 8]}`)
 		f.engine.SetStale(time.Hour) // each watch ends by itself
 		asEventSource := []string{"Accept: text/event-stream", "Cache-Control: no-cache"}

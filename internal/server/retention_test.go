@@ -14,7 +14,6 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 	"paxos/list"
 )
 
@@ -30,7 +29,7 @@ func (f *testServer) gone(path string, first uint64, headers ...string) {
 
 func TestATrimIsExactAndKeepsTheIndexes(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/list", `{"values": [0, 1, 2, 3, 4]}`)
 		f.equal(f.post("/v1/trim", `{"before": 3}`), `{"first": 3}`)
 		f.equal(f.get("/v1/list"), `{"from": 3, "values": [3,4], "next": 5, "length": 5, "applied": 3, "first": 3}`)
@@ -62,7 +61,7 @@ func TestATrimIsExactAndKeepsTheIndexes(t *testing.T) {
 
 func TestAPostReplacesTheWholePolicy(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		fill(t, f.engine, 5)
 		f.equal(f.get("/v1/retention"), `{"max_bytes":0,"max_entries":0,"max_age_seconds":0,"first":0}`)
 		const policy = `"max_bytes":1000,"max_entries":2,"max_age_seconds":60`
@@ -78,7 +77,7 @@ func TestAPostReplacesTheWholePolicy(t *testing.T) {
 
 func TestAPolicyThatWasReadCanBePostedBack(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		fill(t, f.engine, 5)
 		for _, policy := range []string{`{}`, `{"max_bytes": 18446744073709551615, "max_entries": 2, "max_age_seconds": 60}`} {
 			f.post("/v1/retention", policy)
@@ -94,7 +93,7 @@ func TestAPolicyThatWasReadCanBePostedBack(t *testing.T) {
 
 func TestBadTrimsAndPoliciesAreRefused(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.fails("POST", "/v1/trim", `{}`, 400, "bad_request", notDone, `expected "before"`)
 		for _, body := range []string{``, `{"before": -1}`, `{"before": "1"}`, `{"before": 1.5}`, `{"first": 1}`, `{"before": 0, "before": 0}`} {
 			f.fails("POST", "/v1/trim", body, 400, "bad_request", notDone, "")
@@ -107,7 +106,7 @@ func TestBadTrimsAndPoliciesAreRefused(t *testing.T) {
 
 func TestRefusalsNameTheWayOut(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		engine.Before = func(_ context.Context, method string) error {
 			if method == "Append" {
 				return node.ErrFull
@@ -124,7 +123,7 @@ func TestRefusalsNameTheWayOut(t *testing.T) {
 // trimmingWriter trims the whole list when the first part of a response is written.
 type trimmingWriter struct {
 	*httptest.ResponseRecorder
-	engine *servertest.Engine
+	engine *fakeEngine
 }
 
 func (w trimmingWriter) Write(b []byte) (int, error) {
@@ -139,7 +138,7 @@ func TestAResponseThatIsOvertakenIsAborted(t *testing.T) {
 		httptest.NewRequest("GET", "http://localhost/v1/watch?from=0", nil),
 		httptest.NewRequest("POST", "http://localhost/proposer/client-request", strings.NewReader(`{"client_id": 1, "command_id": 1, "payload": 5}`)),
 	} {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		fill(t, engine, 30_000)
 		w := trimmingWriter{httptest.NewRecorder(), engine}
 		func() {
@@ -155,7 +154,7 @@ func TestAResponseThatIsOvertakenIsAborted(t *testing.T) {
 
 func TestAWatchNeverSkipsWhatAPolicyTrims(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.post("/v1/retention", `{"max_entries": 1}`)
 		watch, err := f.client.Get("http://" + f.addr + "/v1/watch")
 		must(t, err)
@@ -174,17 +173,17 @@ func TestAWatchNeverSkipsWhatAPolicyTrims(t *testing.T) {
 }
 
 // eagerEngine trims one more value after each View.
-type eagerEngine struct{ *servertest.Engine }
+type eagerEngine struct{ *fakeEngine }
 
 func (e eagerEngine) View() list.View {
-	v := e.Engine.View()
+	v := e.fakeEngine.View()
 	_, _ = e.Trim(context.Background(), v.Front().First+1) // fails only at the end of the list
 	return v
 }
 
 func TestAReadWithoutFromIsNotOvertakenBeforeItBegins(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		fill(t, engine, 10)
 		f := newTestServer(t, engine, Options{Engine: eagerEngine{engine}})
 		var got struct {
@@ -199,10 +198,10 @@ func TestAReadWithoutFromIsNotOvertakenBeforeItBegins(t *testing.T) {
 }
 
 // overtakingEngine trims each value as soon as it is appended.
-type overtakingEngine struct{ *servertest.Engine }
+type overtakingEngine struct{ *fakeEngine }
 
 func (e overtakingEngine) Append(ctx context.Context, payloads [][]byte) ([]node.Placed, error) {
-	placed, err := e.Engine.Append(ctx, payloads)
+	placed, err := e.fakeEngine.Append(ctx, payloads)
 	if err == nil {
 		_, err = e.Trim(ctx, e.View().Values())
 	}
@@ -211,19 +210,19 @@ func (e overtakingEngine) Append(ctx context.Context, payloads [][]byte) ([]node
 
 func TestTheOldEndpointSucceedsIfItsOwnValueIsTrimmed(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, nil, Options{Engine: overtakingEngine{servertest.New()}})
+		f := newTestServer(t, nil, Options{Engine: overtakingEngine{newFakeEngine()}})
 		f.equal(f.post("/proposer/client-request", `{"client_id": 1, "command_id": 1, "payload": 5}`), `{"state": []}`)
 	})
 }
 
 // droppingEngine has dropped all chunks, although its View retains their values.
-type droppingEngine struct{ *servertest.Engine }
+type droppingEngine struct{ *fakeEngine }
 
 func (droppingEngine) Chunk(uint64) ([]byte, error) { return nil, nil }
 
 func TestARetainedValueIsNeverReportedAsTrimmed(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		engine := servertest.New()
+		engine := newFakeEngine()
 		fill(t, engine, 3000)
 		f := newTestServer(t, engine, Options{Engine: droppingEngine{engine}})
 		f.fails("GET", "/v1/list/5", "", 503, "unavailable", notDone, "value 5")
@@ -247,7 +246,7 @@ func TestOnlyTheAdminTokenTrimsAndChangesTheCluster(t *testing.T) {
 			{Options{AdminToken: "admin"}, "admin", admitted, admitted},
 			{Options{Token: "user"}, "user", admitted, admitted},
 		} {
-			f := newTestServer(t, servertest.New(), c.options)
+			f := newTestServer(t, newFakeEngine(), c.options)
 			for _, rt := range routes {
 				if rt.open || !strings.HasPrefix(rt.path, "/v1/") {
 					continue

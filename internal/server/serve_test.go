@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 func TestRequestsInFlightEndBeforeTheServerDoes(t *testing.T) {
@@ -54,7 +53,7 @@ func TestRequestsThatTakeTooLongAreCutAtTheEnd(t *testing.T) {
 
 func TestARequestOnAnAcceptedConnectionIsAnsweredDuringAStop(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{ConnectTime: patience, Shutdown: patience}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{ConnectTime: patience, Shutdown: patience}})
 		c := f.dial()
 		eventually(t, func() bool { return f.server.conns.Count() == 1 })
 		go f.stop()
@@ -66,7 +65,7 @@ func TestARequestOnAnAcceptedConnectionIsAnsweredDuringAStop(t *testing.T) {
 
 func TestADrainingServerIsNotReadyButServesUntilItsEngineEnds(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Drain: time.Hour}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Drain: time.Hour}})
 		defer f.engine.Fail() // the test's cleanup waits for Serve
 		go f.stop()
 		eventually(t, f.server.draining.Load)
@@ -86,7 +85,7 @@ func (brokenListener) Accept() (net.Conn, error) { return nil, fmt.Errorf("no mo
 func TestServeReportsWhyItCannotContinue(t *testing.T) {
 	ln, err := net.Listen("tcp4", "127.0.0.1:0")
 	must(t, err)
-	err = New(Options{Engine: servertest.New()}).Serve(context.Background(), brokenListener{ln})
+	err = New(Options{Engine: newFakeEngine()}).Serve(context.Background(), brokenListener{ln})
 	if want := fmt.Sprintf("serve HTTP on %s: no more", ln.Addr()); err == nil || err.Error() != want {
 		t.Errorf("%v, want %s", err, want)
 	}
@@ -109,7 +108,7 @@ func TestPeersTakeTheirConnectionsOver(t *testing.T) {
 				_ = conn.Close()
 			}()
 		})
-		f := newTestServer(t, servertest.New(), Options{Peer: peer, Token: "secret"})
+		f := newTestServer(t, newFakeEngine(), Options{Peer: peer, Token: "secret"})
 		c := f.dial()
 		c.send("GET /peer HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\n")
 		resp, err := http.ReadResponse(c.in, nil)
@@ -136,7 +135,7 @@ func TestTheListenerMayBeOneForTLS(t *testing.T) {
 	ended := make(chan error, 1)
 	peer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = fmt.Fprint(w, r.TLS != nil) })
 	go func() {
-		ended <- New(Options{Engine: servertest.New(), Peer: peer}).Serve(ctx, tls.NewListener(ln, certified.TLS))
+		ended <- New(Options{Engine: newFakeEngine(), Peer: peer}).Serve(ctx, tls.NewListener(ln, certified.TLS))
 	}()
 	client := certified.Client()
 	client.Timeout = patience

@@ -15,7 +15,6 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
-	"paxos/internal/server/servertest"
 	"paxos/internal/sys/platform"
 	"paxos/proposer"
 )
@@ -38,7 +37,7 @@ func wantElapsed(t *testing.T, since time.Time, wait time.Duration) {
 // Elsewhere, as for browsers and benchmarks, it has a real socket on 127.0.0.1.
 type testServer struct {
 	t       testing.TB
-	engine  *servertest.Engine // nil if the server has another kind
+	engine  *fakeEngine // nil if the server has another kind
 	network platform.Platform
 	server  *Server
 	addr    string
@@ -49,7 +48,7 @@ type testServer struct {
 var must = ensure.NoError
 
 // newTestServer starts a server with a fake engine. See startCluster for real ones.
-func newTestServer(t testing.TB, engine *servertest.Engine, o Options) *testServer {
+func newTestServer(t testing.TB, engine *fakeEngine, o Options) *testServer {
 	t.Helper()
 	if o.Engine == nil {
 		o.Engine = engine
@@ -169,7 +168,7 @@ func (f *testServer) equal(got, want string) {
 }
 
 // fill appends the integers from 0 to n-1, and moves full chunks out of memory.
-func fill(t testing.TB, e *servertest.Engine, n int) {
+func fill(t testing.TB, e *fakeEngine, n int) {
 	t.Helper()
 	for i := 0; i < n; {
 		var batch [][]byte
@@ -185,7 +184,7 @@ func fill(t testing.TB, e *servertest.Engine, n int) {
 
 func TestAppendReportsIndexAndInstance(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		f.equal(f.post("/v1/list", `{"value": 7}`), `{"index": 0, "instance": 2}`)
 		f.equal(f.post("/v1/list", `{"value": "x\u0061"}`), `{"index": 1, "instance": 3}`)
 		f.equal(f.post("/v1/list", ` { "values" : [ 1 , -0, "é" ] } `), `{"indexes": [2,3,4], "instance": 4}`)
@@ -196,36 +195,35 @@ func TestAppendReportsIndexAndInstance(t *testing.T) {
 
 func TestASessionAppendsOnceAndInOrder(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := soleServer(t, clusterOptions{})
 		nonce := `{"nonce": "000102030405060708090A0b0c0d0e0f"}`
-		f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
-		f.equal(f.post("/v1/sessions", `{}`), `{"client": 3, "window": 1024}`)
-		f.equal(f.post("/v1/sessions", nonce), `{"client": 2, "window": 1024}`)
-		f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 5}`)
-		f.equal(f.post("/v1/list", `{"client": 3, "seq": 1, "value": 100}`), `{"index": 1, "instance": 6}`)
-		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3]}`), `{"indexes": [2,3], "instance": 7}`)
-		f.equal(f.post("/v1/list", `{"client": 2, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
-		f.equal(f.post("/v1/list", `{"client": 2, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 9}`)
-		f.fails("POST", "/v1/list", `{"client": 2, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 leaves a gap: the next seq of the session is 5")
-		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session 99")
+		one, two := f.openSession(nonce), f.openSession(`{}`)
+		f.equal(f.post("/v1/sessions", nonce), `{"client": `+one+`, "window": 1024}`)
+		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 1, "value": 1}`), `{"index": 0, "instance": 4}`)
+		f.equal(f.post("/v1/list", `{"client": `+two+`, "seq": 1, "value": 100}`), `{"index": 1, "instance": 5}`)
+		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 2, "values": [2, 3]}`), `{"indexes": [2,3], "instance": 6}`)
+		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
+		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 7}`)
+		f.fails("POST", "/v1/list", `{"client": `+one+`, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 leaves a gap: the next seq of the session is 5")
+		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session expired")
 		values := strings.TrimSuffix(strings.Repeat("0,", 1000), ",")
 		for _, seq := range []int{2, 1002} {
-			f.post("/v1/list", fmt.Sprintf(`{"client": 3, "seq": %d, "values": [%s]}`, seq, values))
+			f.post("/v1/list", fmt.Sprintf(`{"client": %s, "seq": %d, "values": [%s]}`, two, seq, values))
 		}
-		f.fails("POST", "/v1/list", `{"client": 3, "seq": 1, "value": 1}`, 410, "forgotten", "done", "seq 1")
-		f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 12, "first": 0}`)
+		f.fails("POST", "/v1/list", `{"client": `+two+`, "seq": 1, "value": 1}`, 410, "forgotten", "done", "command 1 of")
+		f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 9, "first": 0}`)
 	})
 }
 
 func TestTheOldClientGetsTheListUpToItsValue(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		for i, want := range []string{`{"state": [1]}`, `{"state": [1, 1]}`, `{"state": [1, 1, 123456789012345678901234567890]}`, `{"state": [1, 1, 123456789012345678901234567890, 0]}`} {
 			payload := []string{"1", "1", "123456789012345678901234567890", "-0"}[i]
 			f.equal(f.post("/proposer/client-request", `{"client_id": 12345, "command_id": 1, "payload": `+payload+`}`), want)
 		}
 		id := f.get("/server_id")
-		if len(id) != 34 || id != f.get("/server_id") || id == newTestServer(t, servertest.New(), Options{}).get("/server_id") {
+		if len(id) != 34 || id != f.get("/server_id") || id == newTestServer(t, newFakeEngine(), Options{}).get("/server_id") {
 			t.Errorf("server id %s", id)
 		}
 		for body, message := range map[string]string{
@@ -253,7 +251,7 @@ func TestTheOldClientGetsTheListUpToItsValue(t *testing.T) {
 
 func TestTheListIsReadFromMemoryAndFromChunks(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 5000) // 4 chunks are out of memory
 		f := newTestServer(t, e, Options{})
 		for _, r := range [][2]int{{0, 5000}, {0, 1}, {1023, 2}, {1024, 1}, {3000, 2000}, {4095, 2}, {4096, 904}, {4999, 1}} {
@@ -331,7 +329,7 @@ func (f *testServer) events(path string, headers ...string) (next func() string,
 
 func TestAWatcherSeesAllThereIsAndAllThatComes(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3000)
 		f := newTestServer(t, e, Options{})
 		old, closeOld := f.events("/v1/watch?from=1020")
@@ -357,7 +355,7 @@ func TestAWatcherSeesAllThereIsAndAllThatComes(t *testing.T) {
 
 func TestWatchersHearThatTheServerIsAliveAndThatItEnds(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Limits: Limits{Alive: time.Second, Shutdown: time.Hour}})
+		f := newTestServer(t, newFakeEngine(), Options{Limits: Limits{Alive: time.Second, Shutdown: time.Hour}})
 		began := time.Now()
 		next, closeIt := f.events("/v1/watch")
 		defer closeIt()
@@ -376,7 +374,7 @@ func TestWatchersHearThatTheServerIsAliveAndThatItEnds(t *testing.T) {
 
 func TestStatusReportsAll(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		e.Followers = []proposer.Follower{{ID: 1, Applied: 9}, {ID: 2, Applied: 7, Low: true}}
 		fill(t, e, 10)
 		f := newTestServer(t, e, Options{Version: "v1", PeerStatus: func() []PeerStatus {
@@ -400,7 +398,7 @@ func TestStatusReportsAll(t *testing.T) {
 
 func TestHealthAndReadiness(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		f := newTestServer(t, e, Options{Token: "secret"})
 		f.equal(f.get("/healthz"), "ok")
 		f.equal(f.get("/readyz"), "ok")
@@ -427,7 +425,7 @@ func TestHealthAndReadiness(t *testing.T) {
 
 func TestARemovedServerReportsIt(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		e.Removed = true
 		f := newTestServer(t, e, Options{})
 		f.fails("GET", "/readyz", "", 503, "unavailable", "not_done", "removed")
@@ -440,14 +438,12 @@ func TestARemovedServerReportsIt(t *testing.T) {
 
 func TestLeadershipMoves(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
-		e.Members = append(e.Members, e.Members[0])
-		e.Members[1].ID = 2
-		f := newTestServer(t, e, Options{})
-		f.equal(f.post("/v1/leader", `{}`), `{"leader": 2}`)
-		f.equal(f.post("/v1/leader", `{"to": 1}`), `{"leader": 1}`)
-		f.equal(f.post("/v1/leader", `{"to": 0}`), `{"leader": 2}`)
-		f.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "no member 9")
+		leader, follower := startCluster(t, 2, clusterOptions{}).roles()
+		leads := func(s *clusterServer) string { return fmt.Sprintf(`{"leader": %d}`, s.node.ID()) }
+		leader.equal(leader.post("/v1/leader", `{}`), leads(follower))
+		leader.equal(leader.post("/v1/leader", fmt.Sprintf(`{"to": %d}`, leader.node.ID())), leads(leader))
+		leader.equal(leader.post("/v1/leader", `{"to": 0}`), leads(follower))
+		leader.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "9")
 	})
 }
 

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/server/servertest"
 )
 
 // withToken adds a token to the text of a request.
@@ -22,7 +21,7 @@ func withToken(request, token string) string {
 
 func TestEachLineIsAToken(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "old\n\nnew\n", AdminToken: "root\nadmin"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "old\n\nnew\n", AdminToken: "root\nadmin"})
 		for token, want := range map[string]int{"old": 403, "new": 403, "root": 200, "admin": 200, "": 401, "oldnew": 401} {
 			if code, _, _ := f.call("POST", "/v1/trim", `{"before": 0}`, "Authorization: Bearer "+token); code != want {
 				t.Errorf("%q has status %d, want %d", token, code, want)
@@ -39,7 +38,7 @@ func TestAReadTokenPermitsOnlyReads(t *testing.T) {
 		testbed.Test(t, func(t *testing.T) {
 			o.ReadToken = "reader"
 			const header = "Authorization: Bearer reader"
-			f := newTestServer(t, servertest.New(), o)
+			f := newTestServer(t, newFakeEngine(), o)
 			fill(t, f.engine, 1)
 			for _, rt := range routes {
 				want := http.StatusForbidden
@@ -62,7 +61,7 @@ func TestAReadTokenPermitsOnlyReads(t *testing.T) {
 
 func TestARevokedTokenEndsOnlyItsOwnWatches(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{Token: "old\nnew", AdminToken: "admin", ReadToken: "reader"})
+		f := newTestServer(t, newFakeEngine(), Options{Token: "old\nnew", AdminToken: "admin", ReadToken: "reader"})
 		watches := map[string]io.Reader{}
 		for _, token := range []string{"old", "new", "admin", "reader"} {
 			c := f.dial()
@@ -101,7 +100,7 @@ func TestARevokedTokenEndsRequestsWhereverTheyWait(t *testing.T) {
 	})
 	t.Run("for the body", func(t *testing.T) {
 		testbed.Test(t, func(t *testing.T) {
-			f := newTestServer(t, servertest.New(), options)
+			f := newTestServer(t, newFakeEngine(), options)
 			c := f.dial()
 			c.send(withToken("POST /v1/list HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n", "old"))
 			_, err := c.in.Peek(1)
@@ -111,7 +110,7 @@ func TestARevokedTokenEndsRequestsWhereverTheyWait(t *testing.T) {
 	})
 	t.Run("for the client to read", func(t *testing.T) {
 		testbed.Test(t, func(t *testing.T) {
-			f := newTestServer(t, servertest.New(), options)
+			f := newTestServer(t, newFakeEngine(), options)
 			_, err := f.engine.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 16<<10))})
 			must(t, err)
 			c := f.dial()
@@ -135,7 +134,7 @@ func (w watchedWrites) Write(p []byte) (int, error) {
 }
 
 func TestATokenThatIsRevokedBetweenTwoWritesEndsTheAnswer(t *testing.T) {
-	e := servertest.New()
+	e := newFakeEngine()
 	_, err := e.Append(t.Context(), [][]byte{[]byte(strings.Repeat("7", 16<<10))})
 	must(t, err)
 	s := New(Options{Engine: e, Token: "old"})

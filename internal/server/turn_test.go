@@ -11,12 +11,11 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 )
 
 // heldEngine holds appends until proceed is closed.
 type heldEngine struct {
-	*servertest.Engine
+	*fakeEngine
 	held    atomic.Int64
 	proceed chan struct{}
 }
@@ -24,7 +23,7 @@ type heldEngine struct {
 func (e *heldEngine) Append(ctx context.Context, payloads [][]byte) ([]node.Placed, error) {
 	e.held.Add(1)
 	<-e.proceed
-	return e.Engine.Append(ctx, payloads)
+	return e.fakeEngine.Append(ctx, payloads)
 }
 
 // paddedPost returns an append request whose body has the given size.
@@ -36,8 +35,8 @@ func paddedPost(size int) string {
 func TestSendersWaitBeforeTheirBodiesAreRead(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
 		const senders, size = 40, 1 << 20
-		e := &heldEngine{Engine: servertest.New(), proceed: make(chan struct{})}
-		f := newTestServer(t, e.Engine, Options{Engine: e, Limits: Limits{AllBodiesBytes: senders / 2 * size}})
+		e := &heldEngine{fakeEngine: newFakeEngine(), proceed: make(chan struct{})}
+		f := newTestServer(t, e.fakeEngine, Options{Engine: e, Limits: Limits{AllBodiesBytes: senders / 2 * size}})
 		codes := make(chan error, senders)
 		for range senders {
 			go func() {
@@ -67,7 +66,7 @@ func TestSlowSendersLoseTheirTurns(t *testing.T) {
 	runtime.GC()
 	runtime.GC()
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		began := time.Now()
 		const senders, sent = turnBytes>>20 + 1, 2 * smallBody
 		for range senders {
@@ -82,7 +81,7 @@ func TestSlowSendersLoseTheirTurns(t *testing.T) {
 // The requests that have the turns may wait for this one, which fills a gap in their session.
 func TestARequestThatGetsNoTurnIsReadAnyway(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		f := newTestServer(t, servertest.New(), Options{})
+		f := newTestServer(t, newFakeEngine(), Options{})
 		must(t, f.server.turns.Acquire(t.Context(), turnBytes))
 		began := time.Now()
 		f.post("/v1/list", `{"value": 1}`) // a small body needs no turn

@@ -6,12 +6,11 @@ import (
 
 	"paxos/internal/lab/testbed"
 	"paxos/internal/node"
-	"paxos/internal/server/servertest"
 )
 
 func TestAWatchFromTheEndDeliversNothingThatWasAcknowledgedBefore(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		e.Before = func(ctx context.Context, method string) (err error) {
 			if method == "Barrier" { // the server catches up
 				_, err = e.Append(ctx, [][]byte{[]byte(`"old"`)})
@@ -28,7 +27,7 @@ func TestAWatchFromTheEndDeliversNothingThatWasAcknowledgedBefore(t *testing.T) 
 
 func TestOnlyAWatchFromAnIndexBeginsWithoutAMajority(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 2)
 		e.Before = func(context.Context, string) error { return node.ErrUnknown }
 		f := newTestServer(t, e, Options{})
@@ -45,7 +44,7 @@ func TestOnlyAWatchFromAnIndexBeginsWithoutAMajority(t *testing.T) {
 
 func TestAPolicyCannotOvertakeAWatchFromTheFirstValueBeforeItBegins(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 100)
 		f := newTestServer(t, e, Options{Engine: eagerEngine{e}})
 		f.post("/v1/trim", `{"before": 10}`)
@@ -63,7 +62,7 @@ func TestAPolicyCannotOvertakeAWatchFromTheFirstValueBeforeItBegins(t *testing.T
 
 func TestFromFirstBeginsAtTheFirstRetainedValue(t *testing.T) {
 	testbed.Test(t, func(t *testing.T) {
-		e := servertest.New()
+		e := newFakeEngine()
 		fill(t, e, 3)
 		f := newTestServer(t, e, Options{})
 		f.post("/v1/trim", `{"before": 1}`)
