@@ -5,16 +5,6 @@ import (
 	"paxos/protocol"
 )
 
-// A follower without a message from a leader for a random time first asks
-// the acceptors whether they miss one too (PreVote). That changes no state, so a proposer
-// that alone is cut off does not depose a leader that others follow. If the transport
-// uses connections, the end of the leader's connection shortens the wait. Only when a
-// majority grants the pre-vote does the follower take a ballot. Its round is above all
-// that it has seen or used, and recorded before the Prepare may leave (rule 3). Two
-// candidates can refuse each other only for a while: the one with the lower ballot stands
-// by when it receives the other's Prepare or a Nack. After each Nack or timeout it waits
-// twice as long, up to four election timeouts.
-
 // DelayCandidacy sets whether this proposer waits for one more election timeout before
 // it tries to lead, so that a better one can go first. It does not affect a transfer to this proposer.
 func (p *Proposer) DelayCandidacy(delay bool) { p.election.delayed = delay }

@@ -11,12 +11,6 @@ import (
 	"paxos/protocol"
 )
 
-// One Prepare covers all instances from 1 on, whatever is applied here. An
-// acceptor answers in pages, from its trim point on. Each page must continue where the
-// last one ended, and only acceptors that have delivered all pages count (rules 4 and 5).
-// A majority without votes and trim points may consist of wiped stores. With Config.AwaitFounders,
-// the candidate then waits a while for the other acceptors, whose bindings would show that (rule 10).
-
 // firstPage is where every acceptor's first page starts, whatever is applied
 // here. In effect, it starts at the acceptor's trim point. An acceptor may not
 // know that an instance applied here is decided, and the leader must inform it.

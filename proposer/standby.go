@@ -26,7 +26,7 @@ func (p *Proposer) electionTimeout() time.Duration {
 }
 
 // failed ends an unsuccessful candidacy or leadership. Each further one waits twice as
-// long, from a range twice as wide, so that two candidates do not compete for long.
+// long, up to four election timeouts, from a range twice as wide, so that two candidates do not compete for long.
 func (p *Proposer) failed(now protocol.Time) {
 	timeout := p.electionTimeout()
 	wait := rtt.BackOff(timeout, 4*timeout, p.election.failures)

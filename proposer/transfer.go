@@ -2,11 +2,6 @@ package proposer
 
 import "paxos/protocol"
 
-// A leader that stops, or must not lead, sends TransferLeadership. The
-// acceptors then forget the leader, and the target becomes a candidate at once, without
-// a pre-vote. A leader also hands over when
-// a proposer with a higher Config.Priority claims the leadership.
-
 // TransferLeadership transfers the leadership to another proposer, which becomes a
 // candidate at once, or to any other one if to is 0. It does nothing, and returns
 // false, if this proposer neither leads nor catches up to do so, or if to is itself.
