@@ -25,12 +25,5 @@
 // wait for its lock and panic on damage. The values are checked by the same code of
 // packages storage, list and protocol that the node uses.
 //
-// # Source files
-//
-// docs/reference/inspect.md describes the commands and the checks. folder.go opens a folder. view.go decides
-// whether what was read counts, with live.go for a running node and stamps.go for a stopped one; pace.go spares
-// a busy node. database.go, chunks.go and log.go read the parts of a store, and state.go and known.go combine them.
-// saved.go lets package storage read a store without its lock.
-// Other files implement one command each, instance.go with replay.go, ballots.go, match.go and trace.go;
-// overview.go combines diff.go with that replay; verify*.go check everything.
+// docs/reference/inspect.md describes the commands and the checks. view.go has the rule that decides whether what was read counts.
 package inspect

@@ -127,7 +127,7 @@ func (f *Folder) checkIdentity(v stored) {
 }
 
 // readVotes replays the checkpoint's votes.
-func (f *Folder) readVotes(s *State, replay storage.Replay) {
+func (f *Folder) readVotes(s *State, replay *storage.Replay) {
 	if !f.first.hasMeta {
 		return
 	}
@@ -168,7 +168,7 @@ func decodeVote(v stored) (protocol.Vote, error) {
 }
 
 // replayLog replays the log from the position of the checkpoint, as far as it can be read.
-func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
+func (f *Folder) replayLog(s *State, replay *storage.Replay) wal.Report {
 	report, err := wal.Check(f.logOptions(), s.Saved.Covers, func(at wal.Position, typ uint8, payload []byte) error {
 		if !f.first.durable(at) { // a power cut may still undo it (rule 1)
 			return nil
@@ -196,7 +196,7 @@ func (f *Folder) replayLog(s *State, replay storage.Replay) wal.Report {
 
 // replayAfterDamage replays the votes and decisions in the complete batches after damage in the log. A decision is
 // recorded later than its votes, and holds whichever other records are lost; see storage/learned.go.
-func (f *Folder) replayAfterDamage(from wal.Position, replay storage.Replay) {
+func (f *Folder) replayAfterDamage(from wal.Position, replay *storage.Replay) {
 	_ = f.eachEntry(from, func(e *LogEntry) error { // the damage is reported already
 		switch e.Record.(type) {
 		case *protocol.Voted, *protocol.Learned, *protocol.LearnedVotes:

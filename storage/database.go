@@ -56,34 +56,37 @@ type Database struct {
 //   - The end of a recovery: the store recovers again.
 //   - The first one of a new store: the database has no identity, and is refused.
 //   - The last one of a restore or rebuild: it is empty (see fill), so the list stays.
-func (d *Database) open(open kv.Opener) (*replayedState, error) {
+func (d *Database) open(open kv.Opener) (r *Replay, err error) {
 	if err := d.reader.open(open); errors.Is(err, kv.ErrAbsent) || errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s is missing", ErrCorrupt, d.files.dbPath)
 	} else if err != nil {
 		return nil, err
 	}
-	r := newReplayedState()
-	return r, classify(d.reader.db.View(func(tx kv.Tx) error { return d.readCheckpoint(tx, r) }))
+	err = d.reader.db.View(func(tx kv.Tx) (err error) {
+		r, err = d.readCheckpoint(tx)
+		return err
+	})
+	return r, classify(err)
 }
 
 // readCheckpoint reads the database and checks that it belongs to this store.
-func (d *Database) readCheckpoint(tx kv.Tx, r *replayedState) error {
+func (d *Database) readCheckpoint(tx kv.Tx) (*Replay, error) {
 	if err := d.files.checkIdentity(tx); err != nil {
-		return err
+		return nil, err
 	}
 	st, head, err := d.files.readState(tx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	d.setLast(st)
 	if err := d.images.open(tx, d.files, &st); err != nil {
-		return err
+		return nil, err
 	}
 	if err := d.front.open(tx, d.files); err != nil {
-		return err
+		return nil, err
 	}
-	r.checkpoint(st, head)
-	return d.files.readVotes(tx, &st, r.vote)
+	r := newReplay(st, head)
+	return r, d.files.readVotes(tx, &st, r.Vote)
 }
 
 // lastState returns the state of the last durable checkpoint.

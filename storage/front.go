@@ -76,21 +76,6 @@ func (f *logFront) firstAllowed(log *wal.Log) uint64 {
 	return max(max(end, most)-most+1, f.deleted.Load()+1)
 }
 
-// backlog returns by how many bytes the chunks that refer to the log make it too long.
-func (f *logFront) backlog(log *wal.Log) int64 {
-	limit := f.firstAllowed(log)
-	return int64(limit-f.references.firstSegment(limit)) * log.SegmentBytes()
-}
-
-// pin keeps the segments that the database needs at present, until the pin is lost or released.
-func (f *logFront) pin(pin *Pin, covers Position) { f.pins[pin] = f.firstNeeded(covers) }
-
-// hasPins reports whether a pin is held.
-func (f *logFront) hasPins() bool {
-	f.forgetLostPins()
-	return len(f.pins) > 0
-}
-
 // forgetLostPins forgets the pins that have ended. A pin ends without a call of the store.
 func (f *logFront) forgetLostPins() {
 	for pin := range f.pins {

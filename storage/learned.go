@@ -27,21 +27,21 @@ func (l *recordLog) raiseLearned(i protocol.Instance) {
 }
 
 // learn applies a decision. It does not retain the value.
-func (r *replayedState) learn(d protocol.Decision) {
+func (r *Replay) learn(d protocol.Decision) {
 	if d.Instance > r.Applied {
 		r.decided[d.Instance] = bytes.Clone(d.Value)
 	}
 }
 
 // learnVotes applies the decisions of a mark, up to the first one whose vote is lost.
-func (r *replayedState) learnVotes(mark protocol.CommitMark) {
+func (r *Replay) learnVotes(mark protocol.CommitMark) {
 	for i := max(mark.First, r.Applied+1); i <= mark.Last && r.votes[i].Ballot == mark.Ballot; i++ {
 		r.decided[i] = r.votes[i].Value
 	}
 }
 
 // consecutiveDecisions returns the decisions that follow the checkpoint without a gap.
-func (r *replayedState) consecutiveDecisions() (all []protocol.Decision) {
+func (r *Replay) consecutiveDecisions() (all []protocol.Decision) {
 	for i := r.Applied + 1; ; i++ {
 		value, found := r.decided[i]
 		if !found {

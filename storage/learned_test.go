@@ -30,13 +30,13 @@ func TestOnlyProvenDecisionsAreRestored(t *testing.T) {
 		{"the marked vote is lost", "", []protocol.Record{voted(1, 6, "x"), marked(2, 6, 1<<60)}},
 		{"a decision is lost", "a", []protocol.Record{learned(5, "x"), learned(6, "a"), learned(8, "c")}},
 	} {
-		r := newReplayedState()
+		r := newReplay(state{}, nil)
 		r.Applied = 5
 		for _, rec := range c.records {
-			must(t, r.record(Position{}, format.RecordFormatted, format.AppendSkippable(nil, rec)))
+			must(t, r.Record(Position{}, format.RecordFormatted, format.AppendSkippable(nil, rec)))
 		}
 		var got []string
-		for _, d := range r.done(wal.Report{}).Learned {
+		for _, d := range r.Done(wal.Report{}).Learned {
 			got = append(got, string(d.Value))
 		}
 		if strings.Join(got, ",") != c.want {

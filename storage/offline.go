@@ -5,7 +5,6 @@ import (
 
 	"paxos/protocol"
 	"paxos/storage/kv"
-	"paxos/wal"
 )
 
 // This file is for tools that read a store's folder without opening the store (see package
@@ -63,24 +62,3 @@ func (c *VoteCount) Check(s *StateRecord) error {
 	}
 	return nil
 }
-
-// Replay combines a checkpoint and the records of the log into one state, as Open does.
-type Replay struct{ r *replayedState }
-
-// NewReplay returns a Replay that starts with the state of a checkpoint.
-func NewReplay(s StateRecord, head []byte) Replay {
-	r := newReplayedState()
-	r.checkpoint(s.state, head)
-	return Replay{r}
-}
-
-// Vote adds a vote of the checkpoint.
-func (r Replay) Vote(v protocol.Vote) error { return r.r.vote(v) }
-
-// Record adds a record of the log. Errors match ErrCorrupt or ErrForeign.
-func (r Replay) Record(at Position, typ uint8, payload []byte) error {
-	return r.r.record(at, typ, payload)
-}
-
-// Done returns the resulting state.
-func (r Replay) Done(log wal.Report) Restored { return r.r.done(log) }

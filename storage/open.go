@@ -240,7 +240,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	}
 	var report wal.Report
 	log := s.replayOptions(o, r)
-	s.log.Log, report, err = wal.Open(log, r.covers, r.record)
+	s.log.Log, report, err = wal.Open(log, r.covers, r.Record)
 	maySalvage := errors.Is(err, wal.ErrCorrupt) && o.Salvage != nil && o.Salvage(r.Head)
 	if maySalvage {
 		return s.salvage(log, r, err)
@@ -252,7 +252,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 	if err := o.FS.SyncDir(o.Dir); err != nil {
 		return Restored{}, err
 	}
-	restored := r.done(report)
+	restored := r.Done(report)
 	s.log.raiseLearned(restored.Applied + protocol.Instance(len(restored.Learned)))
 	// The log is whole, so the highest promise is known, and a missing bound can be written again (rule 14).
 	if err := s.bound.keep(s.files, restored.Promised); err != nil {
@@ -262,7 +262,7 @@ func (s *Store) restore(o Options) (Restored, error) {
 }
 
 // replayOptions returns the options that open the log for the checkpoint in the database.
-func (s *Store) replayOptions(o Options, r *replayedState) wal.Options {
+func (s *Store) replayOptions(o Options, r *Replay) wal.Options {
 	log := logOptions(o, s.files.identity)
 	log.Sync = o.Sync
 	log.KeepFrom = s.DB.firstNeeded()    // the database may refer to values before the start of the replay
@@ -275,7 +275,7 @@ func (s *Store) replayOptions(o Options, r *replayedState) wal.Options {
 // indexVotes records the restored pins, and the positions of the restored votes. Votes of a format 1
 // store are only in the database and are written to the log again, because the next checkpoint holds no votes.
 // That checkpoint moves the store to format 2. Both steps may be interrupted anywhere.
-func (s *Store) indexVotes(r *replayedState, restored []protocol.Vote) error {
+func (s *Store) indexVotes(r *Replay, restored []protocol.Vote) error {
 	s.log.pins.open(r.bindings)
 	again := s.log.votes.open(r, restored, s.log.End())
 	if len(again) == 0 {
@@ -361,4 +361,15 @@ func logOptions(o Options, id Identity) wal.Options {
 		log.KeepRecycled = spareFiles(cmp.Or(o.LogBytes, defaultLogBytes), o.SegmentBytes)
 	}
 	return log
+}
+
+// refuseInterrupted returns an error if the replacement of a store must be finished first, even in an empty folder.
+func refuseInterrupted(o Options) error {
+	if verdict := datadir.Judge(o.FS, o.Dir, 0); verdict.Interrupted() {
+		return verdict.Err
+	}
+	if _, err := o.FS.Size(filepath.Join(o.Dir, IdentityName)); errors.Is(err, syscall.ENOTDIR) {
+		return notFolderError(o)
+	}
+	return nil
 }

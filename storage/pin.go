@@ -35,7 +35,7 @@ func (d *Database) Pin() (*Pin, error) {
 		return nil, fmt.Errorf("pin a view of the database: %w", err)
 	}
 	pin := &Pin{Pin: held, Durable: d.log.End(), updateSteps: d.counters.updateSteps.Load()}
-	d.front.pin(pin, d.last.Covers)
+	d.front.pins[pin] = d.firstNeeded() // until the pin is lost or released
 	return pin, nil
 }
 
@@ -43,7 +43,8 @@ func (d *Database) Pin() (*Pin, error) {
 func (d *Database) Pinned() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.front.hasPins()
+	d.front.forgetLostPins()
+	return len(d.front.pins) > 0
 }
 
 // SocketName is the name of the inspect socket of a running process, in the store's folder.

@@ -32,9 +32,9 @@ type Restored struct {
 	Gaps []wal.Gap
 }
 
-// replayedState combines a checkpoint and the records of the log into one state. All parts of the
+// Replay combines a checkpoint and the records of the log into one state, as Open does. All parts of the
 // state only grow, so records that the checkpoint already reflects may be replayed again.
-type replayedState struct {
+type Replay struct {
 	Restored
 	covers         Position // where the replay begins
 	votes          map[protocol.Instance]protocol.Vote
@@ -44,17 +44,16 @@ type replayedState struct {
 	salvaged       bool // the replay has passed the promise of a salvage
 }
 
-func newReplayedState() *replayedState {
-	return &replayedState{
+// NewReplay returns a Replay that starts with the state of a checkpoint.
+func NewReplay(s StateRecord, head []byte) *Replay { return newReplay(s.state, head) }
+
+func newReplay(st state, head []byte) *Replay {
+	r := &Replay{
 		votes:          map[protocol.Instance]protocol.Vote{},
 		valuePositions: map[protocol.Instance]Position{},
 		bindings:       bindings{},
 		decided:        map[protocol.Instance]protocol.Value{},
 	}
-}
-
-// checkpoint sets the state to that of a checkpoint.
-func (r *replayedState) checkpoint(st state, head []byte) {
 	r.covers = st.Covers
 	r.Promised = st.Promised
 	r.Round = st.Round
@@ -66,10 +65,11 @@ func (r *replayedState) checkpoint(st state, head []byte) {
 	for _, p := range st.bindings {
 		r.bindings[p.Acceptor] = p.Store
 	}
+	return r
 }
 
-// record applies one record of the log. It does not retain payload.
-func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error {
+// Record applies one record of the log. It does not retain payload. Errors match ErrCorrupt or ErrForeign.
+func (r *Replay) Record(at wal.Position, typ uint8, payload []byte) error {
 	typ, payload = format.UnwrapSkippable(typ, payload)
 	if typ == format.RecordFormatted {
 		return nil
@@ -86,7 +86,7 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 		r.promise(rec.Ballot)
 		r.salvaged = r.salvaged || rec.Ballot.Incarnation == salvageIncarnation
 	case *protocol.Voted:
-		err = r.vote(rec.Vote)
+		err = r.Vote(rec.Vote)
 		// A checkpoint may refer to the value of a vote that is kept. The value is the end of its record.
 		if i := rec.Vote.Instance; r.votes[i].Ballot == rec.Vote.Ballot {
 			r.valuePositions[i] = Position{Segment: at.Segment, Offset: at.Offset + int64(wal.PayloadAt+len(payload)-len(rec.Vote.Value))}
@@ -108,13 +108,13 @@ func (r *replayedState) record(at wal.Position, typ uint8, payload []byte) error
 	return nil
 }
 
-func (r *replayedState) gap(g wal.Gap) { r.Gaps = append(r.Gaps, g) }
+func (r *Replay) gap(g wal.Gap) { r.Gaps = append(r.Gaps, g) }
 
-func (r *replayedState) promise(b protocol.Ballot) { r.Promised = highestBallot(r.Promised, b) }
+func (r *Replay) promise(b protocol.Ballot) { r.Promised = highestBallot(r.Promised, b) }
 
-// vote applies a vote: it always raises the promise (rule 2), and keeps the vote with the highest
+// Vote applies a vote: it always raises the promise (rule 2), and keeps the vote with the highest
 // ballot for each instance above Applied.
-func (r *replayedState) vote(v protocol.Vote) error {
+func (r *Replay) Vote(v protocol.Vote) error {
 	r.promise(v.Ballot)
 	old, found := r.votes[v.Instance]
 	highest := !found || old.Ballot.Less(v.Ballot)
@@ -137,15 +137,15 @@ func checkOneValue(old, v protocol.Vote) error {
 	return nil
 }
 
-func (r *replayedState) bind(p protocol.StoreBinding) error {
+func (r *Replay) bind(p protocol.StoreBinding) error {
 	if err := r.bindings.bind(p); !r.salvaged { // else the process has met a wiped store while it could not read the first binding
 		return err
 	}
 	return nil
 }
 
-// done returns the resulting state.
-func (r *replayedState) done(log wal.Report) Restored {
+// Done returns the resulting state.
+func (r *Replay) Done(log wal.Report) Restored {
 	r.Log = log
 	r.Learned = r.consecutiveDecisions()
 	for _, i := range slices.Sorted(maps.Keys(r.votes)) {

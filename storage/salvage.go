@@ -24,12 +24,12 @@ const salvageIncarnation = 0
 
 // salvage opens a store whose log was refused because of damage. Until its last
 // step, the checkpoint still points before the damage, and a crash leads here again.
-func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Restored, err error) {
+func (s *Store) salvage(log wal.Options, r *Replay, damage error) (_ Restored, err error) {
 	if s.files.identity.Role.Votes() && !s.bound.proven {
 		return Restored{}, s.bound.refuseSalvage(damage)
 	}
 	r.salvaged = true // the promise of an earlier salvage may be among the lost records
-	if s.log.Log, err = wal.Salvage(log, r.covers, r.record); errors.Is(err, wal.ErrCorrupt) {
+	if s.log.Log, err = wal.Salvage(log, r.covers, r.Record); errors.Is(err, wal.ErrCorrupt) {
 		return Restored{}, damage
 	} else if err != nil {
 		return Restored{}, err
@@ -39,7 +39,7 @@ func (s *Store) salvage(log wal.Options, r *replayedState, damage error) (_ Rest
 		r.Promised = s.bound.salvageBallot(r.Promised, s.files.identity.ID)
 		r.Recovering = true
 	}
-	restored := r.done(wal.Report{End: end})
+	restored := r.Done(wal.Report{End: end})
 	restored.Salvaged = damage // Store.Learned stays at the checkpoint, so the caller records the decisions again
 
 	if err := s.bound.keep(s.files, restored.Promised); err != nil {

@@ -60,7 +60,7 @@ func openSaved(o Options) (*Saved, error) {
 	if err != nil {
 		return nil, errors.Join(err, s.release())
 	}
-	return &Saved{open: o.OpenDB, db: s.DB, restored: r.done(r.Log)}, nil
+	return &Saved{open: o.OpenDB, db: s.DB, restored: r.Done(r.Log)}, nil
 }
 
 // Identity returns the identity of the store.

@@ -78,7 +78,7 @@ func (s *Store) Commit(b *Batch) error {
 	return nil
 }
 
-// check returns the reason why Open would refuse the log with a batch, if any. See replayedState.record.
+// check returns the reason why Open would refuse the log with a batch, if any. See Replay.Record.
 func (s *Store) check(b *Batch) error {
 	if b.invalid != nil {
 		return fmt.Errorf("a %T has a zero or invalid field, or a value above %d bytes", b.invalid, protocol.MaxValue)

@@ -37,15 +37,14 @@ func (d *Database) ReadAgain() (*Restored, error) {
 		return nil, err
 	}
 	last := d.lastState()
-	r := newReplayedState()
-	r.checkpoint(last, nil)
+	r := newReplay(last, nil)
 	err := d.log.journal.Replay(d.files.logDir())
 	if err == nil {
-		err = d.reader.checkLog(last.Covers, r.record, r.gap)
+		err = d.reader.checkLog(last.Covers, r.Record, r.gap)
 	}
 	switch err = classify(err); {
 	case err == nil:
-		return new(r.done(wal.Report{})), nil
+		return new(r.Done(wal.Report{})), nil
 	case errors.Is(err, ErrCorrupt), errors.Is(err, fs.ErrNotExist), vfs.TooManyFiles(err):
 		return nil, nil
 	}

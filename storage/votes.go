@@ -44,7 +44,7 @@ func highestBallot(ballots ...protocol.Ballot) (top protocol.Ballot) {
 }
 
 // open records the restored votes of a log that ends at end, and returns the records of those that are not in it.
-func (v *votePositions) open(r *replayedState, restored []protocol.Vote, end Position) (missing []protocol.Record) {
+func (v *votePositions) open(r *Replay, restored []protocol.Vote, end Position) (missing []protocol.Record) {
 	v.at = make(map[protocol.Instance]votePosition)
 	v.checked = make(map[protocol.Instance]protocol.Vote)
 	v.end = end
