@@ -22,7 +22,8 @@
 // internal/lab/fault names the faults, so `paxos sim --faults` and `paxos torture --nemesis` accept
 // each other's names for the faults that both have.
 //
-// [Lifecycle] runs the operator in simulated time instead (lifecycle*.go). A test of cmd/paxos supplies the commands.
+// [Lifecycle] runs the same operator in simulated time, with a plan that may lose any number of stores (lifecycle*.go).
+// A test of cmd/paxos supplies the commands.
 //
 // # Cleanup
 //

@@ -169,7 +169,7 @@ func Lifecycle(ctx context.Context, site Site, seed uint64, transcript io.Writer
 
 // playFounding plays the first round, beside a consumer.
 func (l *lifecycle) playFounding(ctx context.Context, r *rand.Rand) error {
-	c, err := startConsumer(ctx, listing(l.hosts))
+	c, err := startConsumer(ctx, addressesOf(l.hosts))
 	if err != nil {
 		return err
 	}
@@ -294,23 +294,6 @@ func (l *lifecycle) pass(ctx context.Context, d time.Duration) error {
 
 func (l *lifecycle) deployed() []*host {
 	return filter(l.hosts, func(h *host) bool { return h.deployed })
-}
-
-func filter[T any](all []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(x T) bool { return !keep(x) })
-}
-
-func shuffled[T any](r *rand.Rand, all []T) []T {
-	all = slices.Clone(all)
-	r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	return all
-}
-
-func listing(hosts []*host) (addresses []string) {
-	for _, h := range hosts {
-		addresses = append(addresses, h.address)
-	}
-	return addresses
 }
 
 // deploy gives a host a cluster file, and a flag that stays until the cluster is whole.

@@ -98,7 +98,7 @@ func (l *lifecycle) shrink(ctx context.Context, r *rand.Rand) error {
 		return nil
 	}
 	for _, other := range others {
-		other.listed = listing(others)
+		other.listed = addressesOf(others)
 	}
 	l.round.voters = slices.Clone(others)
 	h.sound = false

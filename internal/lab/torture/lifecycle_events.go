@@ -59,7 +59,7 @@ func (l *lifecycle) drawHost(r *rand.Rand) *host {
 func (l *lifecycle) foundCluster(ctx context.Context, r *rand.Rand) error {
 	founders := l.hosts[:pick(r, 1, 1, 1, 1, 2, 3, 3, 3, 5)]
 	for _, h := range founders {
-		l.deploy(h, listing(founders), l.founding)
+		l.deploy(h, addressesOf(founders), l.founding)
 		h.stopped = true
 		h.sound = true
 	}
@@ -87,7 +87,7 @@ func (l *lifecycle) grow(ctx context.Context, r *rand.Rand) error {
 	old := l.deployed()
 	free := filter(l.hosts, func(h *host) bool { return !h.deployed })
 	added := free[:min(len(free), max(3-len(old), 1))]
-	listed := listing(filter(l.hosts, func(h *host) bool { return h.deployed || slices.Contains(added, h) }))
+	listed := addressesOf(filter(l.hosts, func(h *host) bool { return h.deployed || slices.Contains(added, h) }))
 	if r.IntN(4) > 0 {
 		for _, h := range old {
 			h.listed = listed
@@ -111,7 +111,7 @@ func (l *lifecycle) grow(ctx context.Context, r *rand.Rand) error {
 
 // command runs a command whose cluster file names some hosts. It returns an error if the command fails.
 func (l *lifecycle) command(ctx context.Context, r *rand.Rand, hosts []*host, args ...string) (err error) {
-	if args[slices.Index(args, theCluster)], err = l.clusterFile(listing(hosts)); err != nil {
+	if args[slices.Index(args, theCluster)], err = l.clusterFile(addressesOf(hosts)); err != nil {
 		return err
 	}
 	return l.must(ctx, r, args...)
@@ -127,7 +127,7 @@ func (l *lifecycle) administer(ctx context.Context, r *rand.Rand) error {
 	}
 	for _, h := range l.hosts { // these tasks choose the flags and files themselves
 		h.standing = nil
-		h.listed = listing(l.hosts)
+		h.listed = addressesOf(l.hosts)
 	}
 	tasks := filter(l.tasks(), func(t task) bool { return slices.Contains(carelessTasks, t.name) })
 	err := l.tamper(func() error {
@@ -154,17 +154,12 @@ func (l *lifecycle) keepVoters(ctx context.Context, r *rand.Rand) error {
 			x, _ := memberAt(l.view, h.address)
 			return l.holds(h.machine) && x.Voter && x.Kind == ""
 		})
-		for _, x := range l.view.Members {
-			if !slices.Contains(listing(voters), x.Address) {
-				err = errors.Join(err, fmt.Errorf("%s is a member", x.Address), l.removeAt(ctx, r, x.Address))
-			}
-		}
-		return err
+		return errors.Join(err, l.removeOthers(ctx, r, addressesOf(voters)))
 	})
 	for _, h := range l.hosts {
 		h.lost = false
 		if h.sound = slices.Contains(voters, h); h.sound {
-			l.deploy(h, listing(voters), "--join")
+			l.deploy(h, addressesOf(voters), "--join")
 		} else {
 			err = errors.Join(err, l.retire(h))
 		}
@@ -188,7 +183,7 @@ func (l *lifecycle) restoreBackup(ctx context.Context, r *rand.Rand) error {
 	err := l.command(ctx, r, hosts, "backup", theCluster, backup)
 	for _, h := range hosts {
 		err = errors.Join(err, l.kill(h.machine), l.setAside(h))
-		l.deploy(h, listing(hosts), l.founding)
+		l.deploy(h, addressesOf(hosts), l.founding)
 	}
 	first := l.drawHost(r)
 	l.name = ""
@@ -199,7 +194,7 @@ func (l *lifecycle) restoreBackup(ctx context.Context, r *rand.Rand) error {
 	}
 	if r.IntN(2) == 0 {
 		l.round.outage = true
-	} else if err := errors.Join(l.start(first.machine), l.awaitServing(ctx, first.machine)); err != nil {
+	} else if err := l.startNewCluster(ctx, first.machine); err != nil {
 		return err
 	}
 	for _, h := range hosts {
@@ -317,7 +312,7 @@ func (l *lifecycle) damage(_ context.Context, r *rand.Rand) error {
 // spoilClusterFile restarts a server with a file that lacks members, or has the twin.
 func (l *lifecycle) spoilClusterFile(ctx context.Context, r *rand.Rand) (err error) {
 	h := l.drawHost(r)
-	h.listed = listing(filter(l.hosts, func(other *host) bool { return other == h || r.IntN(2) == 0 }))
+	h.listed = addressesOf(filter(l.hosts, func(other *host) bool { return other == h || r.IntN(2) == 0 }))
 	if r.IntN(2) == 0 {
 		err = l.needTwin(ctx, r)
 		h.listed = append(h.listed, l.twin.address)
@@ -352,7 +347,7 @@ func (l *lifecycle) cutPower(ctx context.Context, r *rand.Rand) (err error) {
 
 func (l *lifecycle) partition(_ context.Context, r *rand.Rand) error {
 	l.round.outage = true
-	side := listing([]*host{l.drawHost(r), l.drawHost(r)})
+	side := addressesOf([]*host{l.drawHost(r), l.drawHost(r)})
 	l.log.Printf("cut off %v", side)
 	l.site.Partition(side...)
 	return nil
@@ -369,7 +364,7 @@ func (l *lifecycle) swapAddresses(ctx context.Context, r *rand.Rand) (err error)
 	for _, h := range hosts {
 		double := l.staging[slices.Index(l.hosts, h)]
 		doubles = append(doubles, double)
-		double.listed = listing(hosts)
+		double.listed = addressesOf(hosts)
 		double.standing = slices.Concat(l.standing, []string{"--node", h.address})
 		err = errors.Join(err, l.start(double.machine, l.founding))
 	}

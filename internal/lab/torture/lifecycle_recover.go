@@ -228,7 +228,7 @@ func (h *harm) checkMajority(c condition) error {
 // are intact, or those of a minority can be rebuilt, and the volumes and cluster files are right.
 func (l *lifecycle) checkSelfHelp(c condition) error {
 	hosts := l.deployed()
-	hindered := func(h *host) bool { return h.cramped || h.foreign || !slices.Equal(h.listed, listing(hosts)) }
+	hindered := func(h *host) bool { return h.cramped || h.foreign || !slices.Equal(h.listed, addressesOf(hosts)) }
 	unexcused := func(h *host) bool { return c.ailing[h] != nil && !l.round.outvoted(h) && !h.lowOnSpace() }
 	switch {
 	case !slices.ContainsFunc(hosts, unexcused):
@@ -262,7 +262,7 @@ func (l *lifecycle) endRound(ctx context.Context, r *rand.Rand, c condition) err
 	l.list = c.main.list
 	l.era = c.main.founding
 	for _, x := range c.main.view.Members { // an older copy may have brought retired members back
-		if !slices.Contains(listing(l.deployed()), x.Address) {
+		if !slices.Contains(addressesOf(l.deployed()), x.Address) {
 			err = errors.Join(err, l.command(ctx, r, c.cluster(), "member", "remove", theCluster, x.ID.String()))
 		}
 	}

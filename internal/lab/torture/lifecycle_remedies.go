@@ -52,7 +52,7 @@ func (l *lifecycle) treat(ctx context.Context, r *rand.Rand, c condition) error 
 	if wrong := filter(l.deployed(), func(h *host) bool { return h.foreign }); len(wrong) > 0 {
 		return l.remount(r, wrong[0]) // a lone server cannot know that it is not the one that was meant
 	}
-	file, err := l.clusterFile(listing(l.deployed()))
+	file, err := l.clusterFile(addressesOf(l.deployed()))
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (l *lifecycle) treat(ctx context.Context, r *rand.Rand, c condition) error 
 		}
 		for _, s := range rivals { // only the operator knows which list is wanted
 			err = errors.Join(err, l.setAside(s.host))
-			l.deploy(s.host, listing(l.deployed()), "--join")
+			l.deploy(s.host, addressesOf(l.deployed()), "--join")
 		}
 		return errors.Join(err, l.startAll(ctx, r))
 	}
@@ -137,7 +137,7 @@ func (l *lifecycle) freeSpace(_ context.Context, _ *rand.Rand, _ condition, h *h
 }
 
 func (l *lifecycle) correctClusterFile(context.Context, *rand.Rand, condition, *host) (err error) {
-	right := listing(l.deployed())
+	right := addressesOf(l.deployed())
 	stale := filter(l.deployed(), func(h *host) bool { return !slices.Equal(h.listed, right) })
 	if len(stale) == 0 {
 		return errImpossible
@@ -189,7 +189,7 @@ func (l *lifecycle) joinAgain(ctx context.Context, r *rand.Rand, c condition, h 
 		return errImpossible
 	}
 	err := l.setAside(h)
-	l.deploy(h, listing(l.deployed()), "--join")
+	l.deploy(h, addressesOf(l.deployed()), "--join")
 	if x, found := memberAt(c.main.view, h.address); found {
 		err = errors.Join(err, l.command(ctx, r, c.cluster(), "member", "remove", theCluster, x.ID.String()))
 	}
@@ -227,10 +227,10 @@ func (l *lifecycle) beginAnew(ctx context.Context, r *rand.Rand, c condition, _ 
 	for _, h := range hosts {
 		h.original = ""
 		h.enlarge()
-		l.deploy(h, listing(hosts), "--join")
+		l.deploy(h, addressesOf(hosts), "--join")
 	}
-	if err := errors.Join(l.start(first.machine), l.awaitServing(ctx, first.machine)); err != nil {
-		return fmt.Errorf("%w: the new cluster does not work: %w", errFalseSuccess, err)
+	if err := l.startNewCluster(ctx, first.machine); err != nil {
+		return err
 	}
 	for _, h := range hosts {
 		if h != first {

@@ -32,7 +32,7 @@ func threeVoters(t *testing.T) *lifecycle {
 	l.deployment = manifest
 	l.round.voters = l.hosts[:3]
 	for _, h := range l.round.voters {
-		l.deploy(h, listing(l.round.voters), l.founding)
+		l.deploy(h, addressesOf(l.round.voters), l.founding)
 	}
 	return l
 }

@@ -137,10 +137,10 @@ func (o *operator) rehearseNewCluster(ctx context.Context, r *rand.Rand) error {
 	}
 	copies := o.newPath("copies")
 	var folders []string
-	for _, i := range r.Perm(len(o.homes)) {
-		folder := filepath.Join(copies, o.homes[i].name)
+	for _, m := range shuffled(r, o.homes) {
+		folder := filepath.Join(copies, m.name)
 		folders = append(folders, folder)
-		if err := errors.Join(end(o.homes[i]), copyStopped(folder, o.store(o.homes[i]))); err != nil {
+		if err := errors.Join(end(m), copyStopped(folder, o.store(m))); err != nil {
 			return err
 		}
 	}
@@ -225,13 +225,21 @@ func flipBits(r *rand.Rand, file string) error {
 	return os.WriteFile(file, data, 0o644)
 }
 
-// checkCopy starts the new cluster on the scratch machine. It must have a prefix of the list, with a least length, and accept writes.
-func (o *operator) checkCopy(ctx context.Context, r *rand.Rand, least int) error {
-	if err := o.start(o.scratch); err != nil {
+// startNewCluster starts a machine whose store a command has reported as that of a new cluster.
+func (o *operator) startNewCluster(ctx context.Context, m *machine) error {
+	if err := o.start(m); err != nil {
 		return err
 	}
-	if err := o.awaitServing(ctx, o.scratch); err != nil {
+	if err := o.awaitServing(ctx, m); err != nil {
 		return fmt.Errorf("%w: the new cluster does not work: %w", errFalseSuccess, err)
+	}
+	return nil
+}
+
+// checkCopy starts the new cluster on the scratch machine. It must have a prefix of the list, with a least length, and accept writes.
+func (o *operator) checkCopy(ctx context.Context, r *rand.Rand, least int) error {
+	if err := o.startNewCluster(ctx, o.scratch); err != nil {
+		return err
 	}
 	list, err := o.listAt(ctx, o.scratch)
 	if err == nil {

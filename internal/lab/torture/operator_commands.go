@@ -45,7 +45,7 @@ func (o *operator) run(ctx context.Context, r *rand.Rand, meanwhile func(*proces
 func (o *operator) runWatched(ctx context.Context, r *rand.Rand, args []string, watch func(*process.Process) error) (c outcome, err error) {
 	if at := slices.Index(args, theCluster); at >= 0 {
 		args = slices.Concat(args, []string{"--timeout", "3"}) // a removal is refused after 2 s
-		if args[at], err = o.clusterFile(o.shuffledAddresses(r)); err != nil {
+		if args[at], err = o.clusterFile(addressesOf(shuffled(r, o.machines()))); err != nil {
 			return c, err
 		}
 		defer os.Remove(args[at])
@@ -76,14 +76,6 @@ func (o *operator) runWatched(ctx context.Context, r *rand.Rand, args []string, 
 	o.log.Printf("exit code %d%s", p.ExitCode(), p.LogTail())
 	c.stdout, err = os.ReadFile(spec.Output)
 	return c, errors.Join(err, crashed(c.err), os.Remove(spec.Log), os.Remove(spec.Output))
-}
-
-func (o *operator) shuffledAddresses(r *rand.Rand) (addresses []string) {
-	machines := o.machines()
-	for _, i := range r.Perm(len(machines)) {
-		addresses = append(addresses, machines[i].address)
-	}
-	return addresses
 }
 
 // drawMoment returns a time within a command. Most take a few milliseconds, and some much longer.

@@ -23,7 +23,7 @@ import (
 // withClient calls do with a new Go client and a time limit. It returns only violations.
 func (o *operator) withClient(ctx context.Context, r *rand.Rand, do func(context.Context, *listclient.Client) error) error {
 	config := o.servers.goConfig
-	config.Servers = o.shuffledAddresses(r)
+	config.Servers = addressesOf(shuffled(r, o.machines()))
 	c, err := listclient.New(config)
 	if err != nil {
 		return err

@@ -37,9 +37,12 @@ type machine struct {
 // machines returns those that can be members.
 func (o *operator) machines() []*machine { return append(slices.Clone(o.homes), o.spare) }
 
-func addressesOf(machines []*machine) (all []string) {
+func (m *machine) at() string { return m.address }
+
+// addressesOf returns the addresses of machines or hosts.
+func addressesOf[M interface{ at() string }](machines []M) (all []string) {
 	for _, m := range machines {
-		all = append(all, m.address)
+		all = append(all, m.at())
 	}
 	return all
 }

@@ -172,9 +172,8 @@ func (o *operator) firstFlags(m *machine) []string {
 func (o *operator) changeRelease(ctx context.Context, r *rand.Rand) error {
 	toEarlier := !pick(r, o.homes...).earlier && r.IntN(2) == 0
 	o.guarded = false
-	machines := o.machines()
-	for _, i := range r.Perm(len(machines))[:pick(r, len(machines), 1+r.IntN(len(machines)))] {
-		m := machines[i]
+	machines := shuffled(r, o.machines())
+	for _, m := range machines[:pick(r, len(machines), 1+r.IntN(len(machines)))] {
 		if m.earlier == toEarlier {
 			continue
 		}
@@ -201,9 +200,8 @@ func (o *operator) changeRelease(ctx context.Context, r *rand.Rand) error {
 // startWrongly starts a member for a moment with the folder of another one. The store refuses that if it knows
 // the address as another member's. Either way, both members must work afterwards.
 func (o *operator) startWrongly(_ context.Context, r *rand.Rand) error {
-	order := r.Perm(len(o.homes))
-	m := o.homes[order[0]]
-	owner := o.homes[order[1]]
+	homes := shuffled(r, o.homes)
+	m, owner := homes[0], homes[1]
 	if !o.holds(owner) {
 		return nil
 	}

@@ -217,12 +217,17 @@ func (o *operator) restoreMembers(ctx context.Context, r *rand.Rand, joining map
 	if len(errs) > 0 {
 		return errors.Join(errs...)
 	}
+	return o.removeOthers(ctx, r, addressesOf(o.homes))
+}
+
+// removeOthers returns nil if all members are at the wanted addresses. Otherwise it removes the other members.
+func (o *operator) removeOthers(ctx context.Context, r *rand.Rand, wanted []string) (err error) {
 	for _, x := range o.view.Members {
-		if !slices.Contains(addressesOf(o.homes), x.Address) {
-			errs = append(errs, fmt.Errorf("%s is a member", x.Address), o.removeAt(ctx, r, x.Address))
+		if !slices.Contains(wanted, x.Address) {
+			err = errors.Join(err, fmt.Errorf("%s is a member", x.Address), o.removeAt(ctx, r, x.Address))
 		}
 	}
-	return errors.Join(errs...)
+	return err
 }
 
 // removeAt removes the member at an address, if there is one.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
-	"paxos/internal/sys/terminal"
 )
 
 // wipeWatch is how long a round watches for what must not happen: several election timeouts.
@@ -216,8 +215,5 @@ func keepsList(before, after []int64) error {
 	if at := slices.Index(after, foreignValue); at >= 0 {
 		return fmt.Errorf("index %d has a value of the second cluster", at)
 	}
-	if len(after) < len(before) || !slices.Equal(before, after[:len(before)]) {
-		return fmt.Errorf("its list of %s does not begin with the %d that it had", terminal.Count(len(after), "value", "values"), len(before))
-	}
-	return nil
+	return continues(after, before)
 }
