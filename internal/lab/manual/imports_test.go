@@ -111,13 +111,8 @@ func TestImportsPointDown(t *testing.T) {
 
 // A program that uses only these packages needs neither the list nor another module.
 func TestTheThreeRolesLinkNoListAndNoLibrary(t *testing.T) {
-	cmd := exec.Command("go", "list", "-buildvcs=false", "-deps", "-f", `{{if not .Standard}}{{.ImportPath}}{{end}}`, "./acceptor", "./proposer", "./learner")
-	cmd.Dir = root(t)
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("go list: %v", err)
-	}
-	for _, path := range strings.Fields(string(out)) {
+	out := goList(t, "-deps", "-f", `{{if not .Standard}}{{.ImportPath}}{{end}}`, "./acceptor", "./proposer", "./learner")
+	for _, path := range strings.Fields(out) {
 		if path == "paxos/list" || !hasPathPrefix(path, "paxos") {
 			t.Errorf("acceptor, proposer or learner links %s", path)
 		}
