@@ -4,14 +4,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
-	"paxos/storage"
 	"paxos/storage/kv"
 )
 
 // flipAll flips a bit of every value in a bucket of a stopped node's database.
 func flipAll(t *testing.T, n *testNode, bucket kv.Bucket) {
-	db, err := kv.OpenBolt(filepath.Join(n.options.Dir, storage.DatabaseName), false)
+	db, err := kv.OpenBolt(filepath.Join(n.options.Dir, datadir.Database), false)
 	must(t, err)
 	defer db.Close()
 	must(t, db.Update(func(tx kv.Tx) error {

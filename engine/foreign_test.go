@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"testing"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 )
 
 // refusedFile is the name that the manual gives.
@@ -43,7 +43,7 @@ func TestARefusedDatabaseStaysRefusedWhileTheListGrows(t *testing.T) {
 		overwrite(t, nodes[0], 3000)
 		dropped(t, nodes[0], 1024)
 		n.wantUntouched(50)
-		for _, part := range []string{storage.DatabaseName, storage.IdentityName} { // a new store would not know of the refusal
+		for _, part := range []string{datadir.Database, datadir.Identity} { // a new store would not know of the refusal
 			n.garble(part)
 			n.wantUntouched(50)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paxos/internal/discovery"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/recovery"
 	"paxos/internal/sys/platform"
@@ -328,7 +329,7 @@ func TestAHostRecoversWhatOnlyItsJournalHas(t *testing.T) {
 		hosts := startHosts(t, 1)
 		n := startGroup(t, hosts, "g")[0]
 		propose(t, n, "first")
-		segment := wal.SegmentPath(filepath.Join("g", storage.LogName), 1)
+		segment := wal.SegmentPath(filepath.Join("g", datadir.Log), 1)
 		old, err := os.ReadFile(filepath.Join(hosts[0].options.Dir, segment))
 		must(t, err)
 		propose(t, n, "second")

@@ -286,7 +286,7 @@ func TestARebuildJoinsItsOwnClusterDespiteAStalePeer(t *testing.T) {
 		propose(t, other, "a=1")
 		n := nodes[2]
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.options.Peers = append(slices.Clone(n.options.Peers), other.options.Self)
 		n.wantRebuilt()
 	})

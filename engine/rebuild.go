@@ -186,7 +186,7 @@ func (r *rebuilder) machineMayExceed(entries uint64) bool {
 // rebuild tries once to replace the store. After a success, the folder has no store, and the next attempt joins.
 func (r *rebuilder) rebuild(ctx context.Context, cause error) error {
 	o := r.options
-	logDir := filepath.Join(o.Dir, storage.LogName)
+	logDir := filepath.Join(o.Dir, datadir.Log)
 	unreadable := diskread.IsBadBlock(o.host.sharedJournal().Replay(logDir)) // a restart would not help then
 	if !unreadable && errors.Is(wal.CheckUnlinked(vfs.OS{}, logDir), wal.ErrLinked) {
 		return discovery.Refuse("the journal has a part of its log: restart the host")

@@ -57,7 +57,7 @@ func (n *testNode) mark(s datadir.State) {
 func (n *testNode) leaveFree(bytes int64) {
 	space, err := volumeOf(n.options.Dir).StatVolume(n.options.Dir)
 	must(n.t, err)
-	must(n.t, os.WriteFile(filepath.Join(n.options.Dir, storage.LogName, "filler"), longCommand(0, int(space.Free-bytes)), 0o644))
+	must(n.t, os.WriteFile(filepath.Join(n.options.Dir, datadir.Log, "filler"), longCommand(0, int(space.Free-bytes)), 0o644))
 }
 
 // wantRebuilt starts a node, which must come to vote under a new id.
@@ -124,9 +124,9 @@ func TestEachUnusableStoreIsRebuiltUpToTheLimit(t *testing.T) {
 		remove := func(name string) { must(t, os.RemoveAll(filepath.Join(n.options.Dir, name))) }
 		for i, harm := range []func(){
 			func() { remove(".") }, // and Init is still set
-			func() { n.garble(storage.DatabaseName) },
-			func() { n.garble(storage.IdentityName) },
-			func() { remove(storage.LogName) },
+			func() { n.garble(datadir.Database) },
+			func() { n.garble(datadir.Identity) },
+			func() { remove(datadir.Log) },
 			func() { n.mark(datadir.Outdated) },
 		} {
 			n.stop()
@@ -137,7 +137,7 @@ func TestEachUnusableStoreIsRebuiltUpToTheLimit(t *testing.T) {
 		}
 		eventually(t, "only the older copy is kept", func() bool { return !rebuilds.HasSpares(n.options.Dir) && keptStores(n) == 1 })
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.wantNotRebuilt("replace the disk")
 	})
 }
@@ -168,7 +168,7 @@ func TestTheLastGoodCopyIsNotGivenUp(t *testing.T) {
 			must(t, n.startWithOptions())
 		}
 		must(t, nodes[0].Read(patient(t)))
-		nodes[2].garble(storage.IdentityName)
+		nodes[2].garble(datadir.Identity)
 		nodes[2].wantNotRebuilt("its own copy is not whole")
 	})
 }
@@ -180,9 +180,9 @@ func TestTheStoreOfAnotherFoundingIsNeverDeleted(t *testing.T) {
 		n.stop()
 		wipe(t, nodes[:2])
 		startRebuilding(t, nodes[:2], 1)
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.wantNotRebuilt("belongs to another cluster")
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		n.wantNotRebuilt("belongs to another cluster")
 		n.garble(datadir.Founding) // nothing tells any more
 		n.wantRebuilt()
@@ -201,7 +201,7 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 		double.wantNotRebuilt("another node runs at")
 
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		double.options = nodes[1].options
 		double.options.Dir = n.options.Dir
 		double.options.Mount = true
@@ -209,7 +209,7 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 
 		repair := filepath.Join(n.options.Dir, datadir.Repair)
 		must(t, os.MkdirAll(filepath.Join(repair, datadir.PlanName), 0o755))
-		must(t, os.MkdirAll(filepath.Join(repair, datadir.StagedName, storage.IdentityName), 0o755))
+		must(t, os.MkdirAll(filepath.Join(repair, datadir.StagedName, datadir.Identity), 0o755))
 		n.wantNotRebuilt("an interrupted repair")
 		must(t, os.RemoveAll(repair))
 
@@ -269,7 +269,7 @@ func TestADurableMachineOutlivesAnInterruptedRebuildButNotAWipe(t *testing.T) {
 		startRebuilding(t, nodes, 3000)
 		n.stop()
 		propose(t, nodes[0], "x")
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		if err := n.startUntil("rebuilding the store"); !errors.Is(err, context.Canceled) || datadir.HasStore(n.options.Dir) {
 			t.Fatal(err)
 		}
@@ -300,12 +300,12 @@ func TestARebuiltMemberKeepsItsKind(t *testing.T) {
 					break
 				}
 				n.stop()
-				n.garble(storage.DatabaseName)
+				n.garble(datadir.Database)
 			}
 		}
 		nodes[1].options.Peers = []string{nodes[0].Members()[2].Address} // the witness can only name the others
 		nodes[1].stop()                                                  // the only other copy is that of node 1, beside the witness
-		nodes[1].garble(storage.DatabaseName)
+		nodes[1].garble(datadir.Database)
 		nodes[1].wantRebuilt()
 		agree(t, nodes, 10)
 	})
@@ -318,7 +318,7 @@ func TestAVolumeNeedsSpaceForOnlyOneStore(t *testing.T) {
 		volumeOf(n.options.Dir).Resize(64 << 20)
 		startRebuilding(t, nodes, 2000)
 		n.stop()
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		n.leaveFree(64 << 10)
 		n.wantRebuilt()
 		agree(t, nodes, 2000)
@@ -363,8 +363,8 @@ func TestARecentCommandOfAStoppedNodeIsRepairedWithoutARebuild(t *testing.T) {
 			n := nodes[2]
 			n.stop()
 			overwrite(t, nodes[0], c.later)
-			files, _ := filepath.Glob(filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
-			for _, path := range append(files, filepath.Join(n.options.Dir, storage.DatabaseName)) {
+			files, _ := filepath.Glob(filepath.Join(n.options.Dir, datadir.Log, "*.wal"))
+			for _, path := range append(files, filepath.Join(n.options.Dir, datadir.Database)) {
 				data, err := os.ReadFile(path)
 				must(t, err)
 				must(t, os.WriteFile(path, bytes.ReplaceAll(data, []byte("the needle"), []byte("the noodle")), 0o644))

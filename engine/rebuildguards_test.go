@@ -41,7 +41,7 @@ func TestADivergedStoreIsNotRebuilt(t *testing.T) {
 		n.wantNotRebuilt("differs from a majority")
 		n.mark(datadir.Failed)
 		n.wantNotRebuilt("differs from a majority")
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		n.wantNotRebuilt("differs from a majority")
 	})
 }
@@ -52,18 +52,18 @@ func TestAStoreThatIsNotMerelyDamagedIsKept(t *testing.T) {
 		"mismatched": func(n, _ *testNode) { n.mark(datadir.Mismatched) },
 		"older, without its identity": func(n, _ *testNode) {
 			n.mark(datadir.Outdated)
-			n.garble(storage.IdentityName)
+			n.garble(datadir.Identity)
 		},
 		"of a former member": func(n, peer *testNode) {
 			must(n.t, peer.node.RenewMember(patient(n.t), n.ID()))
-			n.garble(storage.DatabaseName)
+			n.garble(datadir.Database)
 		},
 		"wrongly bound": func(n, peer *testNode) {
 			id, err := storage.ReadIdentity(n.options.Dir)
 			must(n.t, errors.Join(err, os.RemoveAll(n.options.Dir)))
 			_, err = storage.Create(storage.Options{Dir: n.options.Dir, Want: id}, storage.Contents{Founding: peer.Founding(), Head: []byte("head")})
 			must(n.t, err)
-			n.garble(storage.DatabaseName)
+			n.garble(datadir.Database)
 		},
 	} {
 		t.Run(name, simulated(func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestAStoreThatIsNotMerelyDamagedIsKept(t *testing.T) {
 
 func TestADamagedStoreWithTheOnlyCopyOfAValueIsKept(t *testing.T) {
 	t.Parallel()
-	for _, part := range []string{storage.IdentityName, storage.DatabaseName} {
+	for _, part := range []string{datadir.Identity, datadir.Database} {
 		for _, later := range []int{0, 5, 3000} { // the cluster has no entry in its place, another one, or an image
 			t.Run(fmt.Sprint(part, later), simulated(func(t *testing.T) {
 				nodes := startRebuilding(t, often(newNodes(t, 3)), 10)
@@ -103,7 +103,7 @@ func TestADamagedStoreWithTheOnlyCopyOfAValueIsKept(t *testing.T) {
 
 // interruptRebuild leaves a stopped node without a store, and returns the folder of its old one.
 func (n *testNode) interruptRebuild() string {
-	n.garble(storage.DatabaseName)
+	n.garble(datadir.Database)
 	err := n.startUntil("rebuilding the store")
 	spares := rebuilds.Spares(n.options.Dir)
 	if len(spares) != 1 {
@@ -162,7 +162,7 @@ func TestTheImageOfTheSourceIsChecked(t *testing.T) {
 			n.start()
 		}
 		must(t, nodes[0].Read(patient(t)))
-		nodes[2].garble(storage.IdentityName)
+		nodes[2].garble(datadir.Identity)
 		nodes[2].wantNotRebuilt("its own copy is not whole")
 	})
 }
@@ -227,7 +227,7 @@ func TestAnEmptiedMachineThatWasOnceRestoredIsRebuilt(t *testing.T) {
 				startAll(nodes[:2])
 			}
 			n.kept = &kept{}
-			n.garble(storage.DatabaseName)
+			n.garble(datadir.Database)
 			n.wantRebuilt()
 			agree(t, nodes, 3000)
 		}))
@@ -242,7 +242,7 @@ func TestARestoredStateGetsNoFirstCommandAfterARebuild(t *testing.T) {
 		n.kept = &kept{resets: true}
 		n.start()
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		err := n.tryStart()
 		if err == nil {
 			_ = n.Read(patient(t)) // Stop returns the reason
@@ -275,7 +275,7 @@ func TestTheHandlerOfAStoppedNodeDoesNotBlockItsRebuild(t *testing.T) {
 			mounted.Load().PeerHandler().ServeHTTP(w, r)
 		})})
 		n.options.Mount = true
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.start()
 		mounted.Store(n.Engine)
 		votes(t, nodes[0], n.Address())

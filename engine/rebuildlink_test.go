@@ -8,7 +8,6 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
-	"paxos/storage"
 )
 
 // linkLog replaces the log of a node by a link to it, and returns the function that undoes this.
@@ -22,7 +21,7 @@ func TestAStoreThatCannotBeMovedKeepsItsMember(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes, n := stoppedThird(t)
 		undo := n.linkLog()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		err := n.tryStart()
 		wantError(t, err, rebuilds.ErrUnmovable, "not rebuilt", "is a symbolic link")
 		wantError(t, err, ErrDamaged)

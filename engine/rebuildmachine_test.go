@@ -3,7 +3,7 @@ package engine
 import (
 	"testing"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 )
 
 // needingTheFirstCommand returns a cluster and its stopped node. The machine of that
@@ -17,7 +17,7 @@ func needingTheFirstCommand(t *testing.T, commands int) ([]*testNode, *testNode)
 	n.moveFolder()
 	n.start()
 	n.stop()
-	n.garble(storage.DatabaseName)
+	n.garble(datadir.Database)
 	return nodes, n
 }
 
@@ -36,7 +36,7 @@ func TestANewMachineAfterARebuildHasItsOwnInitialState(t *testing.T) {
 		n.start()
 		agree(t, nodes, 3000)
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		must(t, n.startWithOptions()) // the same machine, which is reset
 		agree(t, nodes, 3000)
 	})

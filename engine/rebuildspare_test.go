@@ -14,7 +14,6 @@ import (
 
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
-	"paxos/storage"
 )
 
 // loseAtPeers lets the third node acknowledge a command, stops it, and puts the others back to the time before.
@@ -45,7 +44,7 @@ func TestAnEqualCommandIsNotACopy(t *testing.T) {
 			nodes := startRebuilding(t, newNodes(t, 3), 10)
 			n := nodes[2]
 			propose(t, nodes[first], "increment")
-			loseAtPeers(t, nodes, "increment", func() { n.garble(storage.DatabaseName) })
+			loseAtPeers(t, nodes, "increment", func() { n.garble(datadir.Database) })
 			if first > 0 { // another session takes the next id
 				propose(t, nodes[0], "increment")
 			}
@@ -67,7 +66,7 @@ func TestAStoreThatHasBecomeTheOnlyCopyIsKept(t *testing.T) {
 
 func TestADurableMachineWithAnotherHistoryIsRefused(t *testing.T) {
 	t.Parallel()
-	for _, part := range []string{storage.IdentityName, storage.DatabaseName} {
+	for _, part := range []string{datadir.Identity, datadir.Database} {
 		t.Run(part, simulated(func(t *testing.T) {
 			nodes := newNodes(t, 3)
 			n := nodes[2]
@@ -81,7 +80,7 @@ func TestADurableMachineWithAnotherHistoryIsRefused(t *testing.T) {
 
 func TestAStoreThatItsPeersHaveOutrunIsDeleted(t *testing.T) {
 	t.Parallel()
-	for _, part := range []string{storage.IdentityName, storage.DatabaseName} {
+	for _, part := range []string{datadir.Identity, datadir.Database} {
 		t.Run(part, simulated(func(t *testing.T) {
 			nodes := startRebuilding(t, often(newNodes(t, 3)), 10)
 			n := nodes[2]
@@ -118,7 +117,7 @@ func TestTheMarkOfAnEarlierStoreDoesNotKeepALaterOne(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		_, n := stoppedThird(t)
 		must(t, datadir.Displaced.Set(n.options.Dir, 7))
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		n.wantRebuilt()
 		n.wantDeleted()
 	})
@@ -135,7 +134,7 @@ func TestTheMarkerOfARestoreUnderRelease04BlocksNoRebuild(t *testing.T) {
 		n.start()
 		n.stop()
 		n.kept = &kept{}
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.wantRebuilt()
 		agree(t, nodes, 10)
 	})
@@ -168,7 +167,7 @@ func TestAnotherClusterAtTheAddressOnlyDelaysARebuild(t *testing.T) {
 		other.options.Peers = []string{n.options.Self}
 		other.start()
 		n.options.Mount = true // its port is taken
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		if err := n.startUntil("another cluster"); !errors.Is(err, context.Canceled) {
 			t.Errorf("it does not wait: %v", err)
 		}
@@ -233,7 +232,7 @@ func TestAStoreThatFailsUnderLoadIsDeleted(t *testing.T) {
 			load.Go(func() { overwrite(t, nodes[(i+1)%3], 1500) })
 			time.Sleep(100 * time.Millisecond)
 			n.crash()
-			n.garble(storage.DatabaseName)
+			n.garble(datadir.Database)
 			n.wantRebuilt()
 			n.wantDeleted()
 		}))

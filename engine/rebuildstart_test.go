@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
-	"paxos/storage"
 )
 
 func TestASecondStartOfARunningGroupLeavesItsClaimToSpace(t *testing.T) {
@@ -35,7 +35,7 @@ func TestAStartThatIsCancelledAtABadBlockDoesNotBeginARebuild(t *testing.T) {
 			if !peers { // a rebuild would be refused
 				n.options.Peers = nil
 			}
-			volumeOf(n.options.Dir).Spoil(n.path(storage.IdentityName))
+			volumeOf(n.options.Dir).Spoil(n.path(datadir.Identity))
 			log := n.recordLog()
 			ctx, cancel := context.WithTimeout(patient(t), badBlockPatience/2)
 			defer cancel()
@@ -51,7 +51,7 @@ func TestAStartThatIsCancelledAtABadBlockDoesNotBeginARebuild(t *testing.T) {
 func TestAStartThatIsCancelledWhileItAsksAPeerDoesNotLogAWait(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		_, n := stoppedThird(t)
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		log := n.recordLog()
 		ctx, cancel := context.WithCancel(patient(t))
 		defer cancel()

@@ -11,7 +11,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/folder/datadir"
-	"paxos/storage"
 )
 
 // logText collects a log, which can be read while its node runs.
@@ -42,8 +41,8 @@ func (n *testNode) recordLog() *logText {
 // harms make the store of a stopped node unusable.
 var harms = map[string]func(*testNode){
 	"lost":          func(n *testNode) { must(n.t, os.RemoveAll(n.options.Dir)) },
-	"identity lost": func(n *testNode) { must(n.t, os.Remove(filepath.Join(n.options.Dir, storage.IdentityName))) },
-	"damaged":       func(n *testNode) { n.garble(storage.DatabaseName) },
+	"identity lost": func(n *testNode) { must(n.t, os.Remove(filepath.Join(n.options.Dir, datadir.Identity))) },
+	"damaged":       func(n *testNode) { n.garble(datadir.Database) },
 	"outdated":      func(n *testNode) { n.mark(datadir.Outdated) },
 }
 

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testbed"
-	"paxos/storage"
 )
 
 // tally counts each command.
@@ -145,7 +145,7 @@ func TestAMachineIsResetAfterARebuild(t *testing.T) {
 		must(t, n.startWithOptions())
 		n.node.Fail(ErrDamaged)
 		<-n.Done()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.options.Machine = &adapter{n.machine}
 		must(t, n.startWithOptions())
 		agree(t, nodes, 10)
@@ -461,7 +461,7 @@ func TestANewMachineNeverGetsAStateThatAnImageHasReplaced(t *testing.T) {
 		n.options.Machine = &registers{state: state{Count: 10}}
 		must(t, n.startWithOptions())
 		n.stop()
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		n.options.Machine = &registers{}
 		n.wantMachineRefused("either may be the initial one")
 	})

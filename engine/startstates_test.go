@@ -172,7 +172,7 @@ func TestAnErrorOfTheFolderEndsARebuild(t *testing.T) {
 func TestARebuildWaitsUntilTheOldStoreCanBeCompared(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		n.garble(storage.IdentityName)
+		n.garble(datadir.Identity)
 		n.beforeRequest("sums", func() error { return errBroken })
 		n.wantNotRebuilt(errBroken.Error())
 		wantThirdMember(t, nodes[0], 3)
@@ -196,7 +196,7 @@ func TestAStoreWhoseVotesAreInAJournalIsNotRebuilt(t *testing.T) {
 func TestARebuildContinuesIfTheOldStoreCannotBeDeleted(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		volume := volumeOf(n.options.Dir)
 		volume.Resize(spaceMargin) // so the old store is deleted at once
 		n.beforeRequest("renew", func() error {
@@ -225,7 +225,7 @@ func TestAStartFailsIfNoPeerHasTheDamagedHead(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := stoppedWithHeadsInLogs(t)
 		n := nodes[0]
-		baddisk.Hide(t, filepath.Join(n.path(storage.LogName), "*.wal"))
+		baddisk.Hide(t, filepath.Join(n.path(datadir.Log), "*.wal"))
 		wantError(t, n.tryStart(), ErrDamaged, "not repaired from a peer")
 	})
 }
@@ -234,13 +234,13 @@ func TestOnlyALastingBadBlockCostsTheStore(t *testing.T) {
 	t.Parallel()
 	t.Run("passing", simulated(func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		time.AfterFunc(badBlockPatience/2, baddisk.Hide(t, n.path(storage.IdentityName)))
+		time.AfterFunc(badBlockPatience/2, baddisk.Hide(t, n.path(datadir.Identity)))
 		n.start()
 		wantThirdMember(t, nodes[0], 3)
 	}))
 	t.Run("the context ends first", simulated(func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		volumeOf(n.options.Dir).Spoil(n.path(storage.IdentityName))
+		volumeOf(n.options.Dir).Spoil(n.path(datadir.Identity))
 		ctx, cancel := context.WithTimeout(patient(t), badBlockPatience/2)
 		defer cancel()
 		_, err := Start(ctx, n.options)
@@ -249,7 +249,7 @@ func TestOnlyALastingBadBlockCostsTheStore(t *testing.T) {
 	}))
 	t.Run("lasting", simulated(func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		volumeOf(n.options.Dir).Spoil(n.path(storage.IdentityName))
+		volumeOf(n.options.Dir).Spoil(n.path(datadir.Identity))
 		n.wantRebuilt()
 		wantThirdMember(t, nodes[0], 4)
 	}))
@@ -293,7 +293,7 @@ func TestAStartRebuildsAgainUnlessTheNewStoreHasABadBlock(t *testing.T) {
 func TestARebuiltNodeJoinsThroughThePeerThatHasHelped(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes, n := stoppedThird(t)
-		n.garble(storage.DatabaseName)
+		n.garble(datadir.Database)
 		// Its only peer names the other member, but fails to check its own copy, and does not answer the join.
 		n.options.Peers = []string{nodes[0].options.Self}
 		n.options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
@@ -357,8 +357,8 @@ func TestAFailedStoreThatDoesNotOpenReportsItsDamage(t *testing.T) {
 			stopAll(nodes)
 			n := nodes[0]
 			n.mark(datadir.Failed)
-			n.garble(storage.DatabaseName)
-			wantError(t, n.tryStart(), ErrDamaged, storage.DatabaseName, "not rebuilt", c.obstacle)
+			n.garble(datadir.Database)
+			wantError(t, n.tryStart(), ErrDamaged, datadir.Database, "not rebuilt", c.obstacle)
 		}))
 	}
 }
@@ -434,7 +434,7 @@ func TestAPreloadedStartReportsAnUnusableFolder(t *testing.T) {
 		const longestPath = 4095
 		n := newNodes(t, 1)[0]
 		n.options.Preloaded = true
-		for len(n.path(storage.IdentityName)) < longestPath-1 {
+		for len(n.path(datadir.Identity)) < longestPath-1 {
 			n.options.Dir = n.path("d")
 		}
 		wantError(t, n.tryStart(), syscall.ENAMETOOLONG, "preloaded-")

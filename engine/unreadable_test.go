@@ -53,7 +53,7 @@ func TestABadJournalDoesNotPreventARebuild(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		hosts, nodes, o := startRebuildingGroup(t)
 		h, _ := restartWithBadJournal(t, hosts[2])
-		must(t, os.Remove(filepath.Join(h.options.Dir, "g", storage.DatabaseName)))
+		must(t, os.Remove(filepath.Join(h.options.Dir, "g", datadir.Database)))
 		n := nodes[2]
 		n.machine = &registers{}
 		var err error
@@ -88,7 +88,7 @@ func TestAStartThatWaitsForAHeadReadsItsDiskAgain(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := stoppedWithHeadsInLogs(t)
 		n := nodes[0]
-		heal := baddisk.Hide(t, filepath.Join(n.options.Dir, storage.LogName, "*.wal"))
+		heal := baddisk.Hide(t, filepath.Join(n.options.Dir, datadir.Log, "*.wal"))
 		n.options.Log = hclog.New(&hclog.LoggerOptions{Output: cancelAt{"the head of the list is damaged", sync.OnceFunc(heal)}})
 		startAll(nodes)
 		agree(t, nodes, 200)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/storage"
@@ -27,13 +28,13 @@ func ignoreEnough(err error) error {
 
 // reportDatabase reports damage at an offset in the database file; -1: the entire file.
 func (f *Folder) reportDatabase(offset int64, format string, args ...any) {
-	f.report(Finding{File: f.path(storage.DatabaseName), Offset: offset, Detail: fmt.Sprintf(format, args...)})
+	f.report(Finding{File: f.path(datadir.Database), Offset: offset, Detail: fmt.Sprintf(format, args...)})
 }
 
 // walk returns a walk over the database that reports damaged pages.
 func (f *Folder) walk() *pages.Walk {
 	return f.now.file.Walk(f.now.meta, func(p pages.Problem) {
-		x := Finding{File: f.path(storage.DatabaseName), Offset: p.Offset, Detail: p.Detail}
+		x := Finding{File: f.path(datadir.Database), Offset: p.Offset, Detail: p.Detail}
 		if errors.Is(p, pages.ErrCut) {
 			x.kind = kindCut
 		}
@@ -119,7 +120,7 @@ func (f *Folder) tree(e *pages.Element) (pages.Tree, bool) {
 // reportValue reports damage in a value. The damage may also be in the value's entry in the page.
 func (f *Folder) reportValue(e *pages.Element, format string, args ...any) {
 	err := fmt.Errorf(format, args...)
-	x := Finding{File: f.path(storage.DatabaseName), Offset: e.At, Detail: fmt.Sprintf("%v (its entry in the page's table is at offset %d)", err, e.Entry)}
+	x := Finding{File: f.path(datadir.Database), Offset: e.At, Detail: fmt.Sprintf("%v (its entry in the page's table is at offset %d)", err, e.Entry)}
 	if in, ok := errors.AsType[*storage.SegmentError](err); ok {
 		x.kind = kindReference
 		x.segment = in.Path

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 // openVotes creates the store of a server that has voted for two instances above its checkpoint.
@@ -64,7 +64,7 @@ func TestDiffReportsThatSomethingWasNotCompared(t *testing.T) {
 	top := t.TempDir()
 	one, dir := openVotes(t, filepath.Join(top, "1"), 1, 3, 1, 2, 3), filepath.Join(top, "2")
 	must(t, openVotes(t, dir, 2, 3, 1, 2, 3).Close())
-	must(t, os.Truncate(filepath.Join(dir, storage.DatabaseName), 0))
+	must(t, os.Truncate(filepath.Join(dir, datadir.Database), 0))
 	two, err := Open(dir, Options{})
 	must(t, err)
 	defer two.Close()

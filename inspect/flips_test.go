@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/pages"
 	"paxos/internal/lab/testutil/size"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -27,12 +27,12 @@ func (e extent) holds(off int64) bool { return e.begin <= off && off < e.end }
 func extents(t *testing.T, dir string) map[string][]extent {
 	all := map[string][]extent{}
 	add := func(path string, at, n int64) { all[path] = append(all[path], extent{at, at + n}) }
-	info, err := os.Stat(filepath.Join(dir, storage.IdentityName))
+	info, err := os.Stat(filepath.Join(dir, datadir.Identity))
 	must(t, err)
-	add(filepath.Join(dir, storage.IdentityName), 0, info.Size())
-	databaseExtents(t, filepath.Join(dir, storage.DatabaseName), add)
+	add(filepath.Join(dir, datadir.Identity), 0, info.Size())
+	databaseExtents(t, filepath.Join(dir, datadir.Database), add)
 
-	log := filepath.Join(dir, storage.LogName)
+	log := filepath.Join(dir, datadir.Log)
 	var frames []wal.Found
 	must(t, wal.Inspect(wal.Options{Dir: log}, wal.Position{}, func(f wal.Found) error {
 		if path := wal.SegmentPath(log, f.At.Segment); len(all[path]) == 0 {
@@ -103,7 +103,7 @@ func namedBy(x Finding, path string, off int64, pieces []extent) bool {
 	if x.Note && !strings.Contains(x.Detail, "before the checkpoint") || x.File != path {
 		return false
 	}
-	if filepath.Base(path) == storage.DatabaseName && samePage(x.Offset, off) {
+	if filepath.Base(path) == datadir.Database && samePage(x.Offset, off) {
 		return true
 	}
 	return slices.ContainsFunc(pieces, func(e extent) bool { return e.holds(off) && e.holds(x.Offset) })

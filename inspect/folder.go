@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
@@ -126,7 +127,7 @@ func (f *Folder) open() error {
 	}
 	f.first.founding = storage.ReadFounding(f.dir, f.first.identity)
 	f.first.verdict = f.judge()
-	_, err := os.Lstat(f.path(storage.SocketName))
+	_, err := os.Lstat(f.path(datadir.Socket))
 	f.first.hasSocket = err == nil
 	return f.outage.err
 }
@@ -166,7 +167,7 @@ func readSmall(path string, limit int64) ([]byte, error) {
 
 // openDatabase opens the database file and selects its newest meta page.
 func (f *Folder) openDatabase() error {
-	path := f.path(storage.DatabaseName)
+	path := f.path(datadir.Database)
 	db, err := openRegular(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

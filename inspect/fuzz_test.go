@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 )
 
 // FuzzVerify damages a file of a store at any position, or truncates it.
@@ -13,7 +13,7 @@ import (
 func FuzzVerify(f *testing.F) {
 	whole := f.TempDir()
 	smallStore(f, whole)
-	names := []string{storage.IdentityName, storage.DatabaseName, "log/0000000000000005.wal", "log/0000000000000006.wal"}
+	names := []string{datadir.Identity, datadir.Database, "log/0000000000000005.wal", "log/0000000000000006.wal"}
 	f.Add(uint8(0), uint32(20), []byte{1}, uint16(0))
 	f.Add(uint8(1), uint32(4096*3+16), []byte{0xff, 0xff, 0xff}, uint16(0))
 	f.Add(uint8(1), uint32(4096*6+8), []byte{1, 0, 0xff, 0xff}, uint16(0))

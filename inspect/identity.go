@@ -19,7 +19,7 @@ import (
 // readIdentity reads the file whose presence makes a folder a store. If the
 // file is missing but other parts of a store exist, the store is damaged.
 func (f *Folder) readIdentity() error {
-	path := f.path(storage.IdentityName)
+	path := f.path(datadir.Identity)
 	text, err := readSmall(path, format.MaxIdentityBytes)
 	switch {
 	case errors.Is(err, syscall.ENOTDIR):
@@ -61,14 +61,14 @@ func (f *Folder) findIdentity() error {
 	}
 	_ = f.values(format.BucketMeta, []byte(format.KeyIdentity), func(v stored) error {
 		if id, err := storage.DecodeIdentity(v.value); err == nil && string(v.key) == format.KeyIdentity {
-			return take(id, storage.DatabaseName)
+			return take(id, datadir.Database)
 		}
 		return errEnough
 	})
 	if f.first.found == "" {
 		_ = f.eachEntry(wal.Position{}, func(e *LogEntry) error {
 			if e.Kind == wal.KindRecord && e.Type == format.RecordFormatted && e.Detail == "" {
-				return take(e.Identity, storage.LogName)
+				return take(e.Identity, datadir.Log)
 			}
 			return nil
 		})
@@ -94,7 +94,7 @@ func (f *Folder) noStoreError() error {
 	}
 	stores := Stores(f.dir)
 	if len(stores) == 0 {
-		return fmt.Errorf("%w in %s: no file %q", storage.ErrNotFormatted, f.dir, storage.IdentityName)
+		return fmt.Errorf("%w in %s: no file %q", storage.ErrNotFormatted, f.dir, datadir.Identity)
 	}
 	return fmt.Errorf("%w in %s, but there are %d in its subfolders: name one of them, for example %s",
 		storage.ErrNotFormatted, f.dir, len(stores), stores[0])
@@ -104,13 +104,13 @@ func (f *Folder) noStoreError() error {
 // returns true if the user may not read the folder: opening it then
 // fails with an error, while an omitted store would go unnoticed.
 func hasStore(dir string) bool {
-	for _, name := range []string{storage.IdentityName, storage.DatabaseName} {
+	for _, name := range []string{datadir.Identity, datadir.Database} {
 		_, err := os.Stat(filepath.Join(dir, name))
 		if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
 			return true
 		}
 	}
-	files, err := wal.Files(vfs.OS{}, filepath.Join(dir, storage.LogName))
+	files, err := wal.Files(vfs.OS{}, filepath.Join(dir, datadir.Log))
 	return len(files) > 0 || errors.Is(err, fs.ErrPermission)
 }
 

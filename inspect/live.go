@@ -19,7 +19,6 @@ import (
 	"paxos/internal/folder/pages"
 	"paxos/internal/sys/platform"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -50,7 +49,7 @@ var (
 
 // connectHost asks the process that uses the folder, if any, to pin a view.
 func connectHost(ctx context.Context, dir string) (*pinningProcess, error) {
-	path, done, err := datadir.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, datadir.Socket)
 	if err != nil {
 		return nil, connectError(ctx, dir, err)
 	}
@@ -149,7 +148,7 @@ func (f *Folder) pin() (err error) {
 	case errors.Is(err, errNotAdmitted):
 		f.first.unreachable = "answers only its own user and root"
 	default:
-		f.first.unreachable = "does not listen in " + storage.SocketName
+		f.first.unreachable = "does not listen in " + datadir.Socket
 	}
 	return nil
 }

@@ -20,7 +20,6 @@ import (
 	"paxos/internal/node"
 	"paxos/internal/transport/memory"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -94,7 +93,7 @@ func TestARunningNodeIsFoundWhole(t *testing.T) {
 		must(t, f.Close())
 	}
 	must(t, s.Stop())
-	if _, err := os.Stat(filepath.Join(dir, storage.SocketName)); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(filepath.Join(dir, datadir.Socket)); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the socket was not removed: %v", err)
 	}
 	f, err := Open(dir, Options{})
@@ -127,7 +126,7 @@ func TestADraftIsALeftoverOnlyInAStoppedStore(t *testing.T) {
 func TestASocketThatAKilledProcessLeftIsReplaced(t *testing.T) {
 	dir := t.TempDir()
 	s := startNode(t, dir, nil)
-	socket := filepath.Join(dir, storage.SocketName)
+	socket := filepath.Join(dir, datadir.Socket)
 	must(t, os.Link(socket, socket+".kept"))
 	must(t, s.Stop())
 	must(t, os.Rename(socket+".kept", socket))
@@ -286,7 +285,7 @@ func TestAViewThatCannotBeHadAgainIsNoDamage(t *testing.T) {
 // never responds. connected is closed when a client has connected.
 func silentProcess(t *testing.T, dir string) (connected chan struct{}) {
 	t.Helper()
-	path, done, err := datadir.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, datadir.Socket)
 	must(t, err)
 	defer done()
 	listener, err := net.Listen("unix", path)
@@ -364,7 +363,7 @@ func TestReadingEndsWithItsContext(t *testing.T) {
 
 // A named pipe in place of a file is damage. Opening it would block permanently.
 func TestAPipeInThePlaceOfAFileIsNotOpened(t *testing.T) {
-	for _, pattern := range []string{storage.IdentityName, storage.DatabaseName, filepath.Join(storage.LogName, "*.wal")} {
+	for _, pattern := range []string{datadir.Identity, datadir.Database, filepath.Join(datadir.Log, "*.wal")} {
 		dir := t.TempDir()
 		smallStore(t, dir)
 		all, err := filepath.Glob(filepath.Join(dir, pattern))

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage"
@@ -17,7 +18,7 @@ import (
 	"paxos/wal"
 )
 
-func (f *Folder) logDir() string { return f.path(storage.LogName) }
+func (f *Folder) logDir() string { return f.path(datadir.Log) }
 
 func (f *Folder) logOptions() wal.Options {
 	return wal.Options{FS: regularFiles{}, Dir: f.logDir(), LogID: uint64(f.first.identity.Store)}

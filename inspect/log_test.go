@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -106,7 +106,7 @@ func TestFollowAnnouncesANewLogAndReadsItFromItsBeginning(t *testing.T) {
 func TestFollowWaitsUntilANewStoreIsCompleteAndReturnsTheVisitorsError(t *testing.T) {
 	m := newMaker(t, t.TempDir(), 0)
 	m.close()
-	identity := filepath.Join(m.dir, storage.IdentityName)
+	identity := filepath.Join(m.dir, datadir.Identity)
 	var notes []string
 	f, err := Open(m.dir, Options{Report: func(x Finding) {
 		if notes = append(notes, x.Detail); len(notes) == 1 {
@@ -182,7 +182,7 @@ func TestALogOfAnyLengthContinuesInNewViews(t *testing.T) {
 	must(t, f.Log(wal.Position{}, func(e *LogEntry) error {
 		if TypeName(e.Type) == "vote" {
 			seen++
-			touch(t, m.dir, storage.DatabaseName)
+			touch(t, m.dir, datadir.Database)
 		}
 		return nil
 	}))

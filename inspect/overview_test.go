@@ -12,7 +12,6 @@ import (
 	"paxos/internal/folder/format"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/wal"
 )
@@ -125,12 +124,12 @@ func TestAFolderShowsHowItsProcessHasEnded(t *testing.T) {
 	copied := t.TempDir()
 	must(t, os.CopyFS(copied, os.DirFS(m.dir)))
 	check(copied, ProcessUnclean)
-	must(t, os.Truncate(wal.SegmentPath(filepath.Join(copied, storage.LogName), 1), 100))
+	must(t, os.Truncate(wal.SegmentPath(filepath.Join(copied, datadir.Log), 1), 100))
 	check(copied, ProcessAbsent)
 	check(m.dir, ProcessSilent)
 	m.close()
 	check(m.dir, ProcessStopped)
-	must(t, os.WriteFile(filepath.Join(m.dir, storage.SocketName), nil, 0o600)) // all that an idle process leaves
+	must(t, os.WriteFile(filepath.Join(m.dir, datadir.Socket), nil, 0o600)) // all that an idle process leaves
 	check(m.dir, ProcessKilled)
 }
 
@@ -183,7 +182,7 @@ func TestTheOverviewOfADamagedStoreIsNotComplete(t *testing.T) {
 			t.Errorf("they %s, with %d values: %v", o.Result, o.Length, err)
 		}
 	}
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	db, err := kv.OpenBolt(path, false)
 	must(t, err)
 	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(format.BucketChunks, format.NumberKey(2), []byte("garbage")) }))

@@ -22,7 +22,7 @@ func TestADamagedKeyCostsOnlyItsOwnChunk(t *testing.T) {
 		f := open(t, dir)
 		var at int64
 		must(t, f.values(format.BucketChunks, format.NumberKey(2), func(v stored) error { at = v.at; return errEnough }))
-		path := filepath.Join(dir, storage.DatabaseName)
+		path := filepath.Join(dir, datadir.Database)
 		data, err := os.ReadFile(path)
 		must(t, err)
 		if !bytes.HasPrefix(data[at:], format.NumberKey(2)) {
@@ -48,7 +48,7 @@ func TestACheckpointWithADamagedFreeListIsNotOpened(t *testing.T) {
 	dir := t.TempDir()
 	smallStore(t, dir)
 	at := open(t, dir).first.meta.Freelist * 4096
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	data, err := os.ReadFile(path)
 	must(t, err)
 	data[at] ^= 1

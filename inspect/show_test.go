@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -69,9 +69,9 @@ func TestAStoreWithoutItsIdentityIsShown(t *testing.T) {
 		lost []string
 		from string
 	}{
-		{"the file", []string{storage.IdentityName}, storage.DatabaseName},
-		{"the file and the database", []string{storage.IdentityName, storage.DatabaseName}, storage.LogName},
-		{"the file and the log", []string{storage.IdentityName, storage.LogName}, storage.DatabaseName},
+		{"the file", []string{datadir.Identity}, datadir.Database},
+		{"the file and the database", []string{datadir.Identity, datadir.Database}, datadir.Log},
+		{"the file and the log", []string{datadir.Identity, datadir.Log}, datadir.Database},
 	} {
 		top := t.TempDir()
 		m := newMaker(t, filepath.Join(top, "2"), 64<<10)
@@ -92,7 +92,7 @@ func TestAStoreWithoutItsIdentityIsShown(t *testing.T) {
 			t.Errorf("%s: %s, %v from %q", c.name, id, ok, f.Found())
 		}
 		f.State()
-		if path := filepath.Join(m.dir, storage.IdentityName); len(found) == 0 || found[0].File != path {
+		if path := filepath.Join(m.dir, datadir.Identity); len(found) == 0 || found[0].File != path {
 			t.Errorf("%s: no finding that %s is missing: %v", c.name, path, found)
 		}
 		must(t, f.Close())

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/list"
@@ -72,9 +73,9 @@ func TestFoldersThatHoldNoStoreAreDistinguished(t *testing.T) {
 		t.Errorf("no folder: %v", err)
 	}
 	dir := filepath.Join(top, "server-2")
-	text, err := os.ReadFile(filepath.Join(dir, storage.IdentityName))
+	text, err := os.ReadFile(filepath.Join(dir, datadir.Identity))
 	must(t, err)
-	must(t, os.WriteFile(filepath.Join(dir, storage.IdentityName), []byte(strings.Replace(string(text), "format 1", "format 9", 1)), 0o600))
+	must(t, os.WriteFile(filepath.Join(dir, datadir.Identity), []byte(strings.Replace(string(text), "format 1", "format 9", 1)), 0o600))
 	f, err := Open(dir, Options{})
 	must(t, err) // with a wrong checksum, this is damage, not another format
 	must(t, f.Close())
@@ -87,20 +88,20 @@ func TestDamagedFoldersShowWhatIsLeft(t *testing.T) {
 		damage func(dir string) error
 		file   string // the file that must be named
 	}{
-		{"no database", func(dir string) error { return os.Remove(filepath.Join(dir, storage.DatabaseName)) }, storage.DatabaseName},
-		{"an empty database", func(dir string) error { return os.Truncate(filepath.Join(dir, storage.DatabaseName), 0) }, storage.DatabaseName},
-		{"a cut database", func(dir string) error { return os.Truncate(filepath.Join(dir, storage.DatabaseName), 5*4096) }, storage.DatabaseName},
-		{"no log", func(dir string) error { return os.RemoveAll(filepath.Join(dir, storage.LogName)) }, storage.LogName},
+		{"no database", func(dir string) error { return os.Remove(filepath.Join(dir, datadir.Database)) }, datadir.Database},
+		{"an empty database", func(dir string) error { return os.Truncate(filepath.Join(dir, datadir.Database), 0) }, datadir.Database},
+		{"a cut database", func(dir string) error { return os.Truncate(filepath.Join(dir, datadir.Database), 5*4096) }, datadir.Database},
+		{"no log", func(dir string) error { return os.RemoveAll(filepath.Join(dir, datadir.Log)) }, datadir.Log},
 		{"no first segment", func(dir string) error {
-			names, err := filepath.Glob(filepath.Join(dir, storage.LogName, "*.wal"))
+			names, err := filepath.Glob(filepath.Join(dir, datadir.Log, "*.wal"))
 			return errors.Join(err, os.Remove(names[0]))
 		}, ".wal"},
 		{"garbage for an identity", func(dir string) error {
-			return os.WriteFile(filepath.Join(dir, storage.IdentityName), []byte("garbage"), 0o600)
-		}, storage.IdentityName},
+			return os.WriteFile(filepath.Join(dir, datadir.Identity), []byte("garbage"), 0o600)
+		}, datadir.Identity},
 		{"garbage for a database", func(dir string) error {
-			return os.WriteFile(filepath.Join(dir, storage.DatabaseName), []byte(strings.Repeat("garbage ", 4096)), 0o600)
-		}, storage.DatabaseName},
+			return os.WriteFile(filepath.Join(dir, datadir.Database), []byte(strings.Repeat("garbage ", 4096)), 0o600)
+		}, datadir.Database},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -166,7 +167,7 @@ func TestImagesStandForChunksThatAreDropped(t *testing.T) {
 	if s := f.Store(); s.Image == nil || s.Image.Index != 5000 || entries != 6000-2*protocol.ChunkEntries {
 		t.Errorf("%+v, %d entries", s.Image, entries)
 	}
-	db, err := kv.OpenBolt(filepath.Join(dir, storage.DatabaseName), false)
+	db, err := kv.OpenBolt(filepath.Join(dir, datadir.Database), false)
 	must(t, err)
 	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(format.BucketImages, format.NumberKey(2<<32|1)) }))
 	must(t, db.Close())
@@ -180,7 +181,7 @@ func TestAMissingVoteOfFormat1IsFound(t *testing.T) {
 	if found, sum := findings(t, dir); len(found) > 0 || sum.Votes != 12 {
 		t.Errorf("an intact store: %d votes, %v", sum.Votes, found)
 	}
-	db, err := kv.OpenBolt(filepath.Join(dir, storage.DatabaseName), false)
+	db, err := kv.OpenBolt(filepath.Join(dir, datadir.Database), false)
 	must(t, err)
 	must(t, db.Update(func(tx kv.Tx) error { return tx.Delete(format.BucketVotes, format.NumberKey(36)) }))
 	must(t, db.Close())
@@ -206,7 +207,7 @@ func TestWhatIsMissingIsFound(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := t.TempDir()
 			smallStore(t, dir)
-			db, err := kv.OpenBolt(filepath.Join(dir, storage.DatabaseName), false)
+			db, err := kv.OpenBolt(filepath.Join(dir, datadir.Database), false)
 			must(t, err)
 			must(t, db.Update(c.change))
 			must(t, db.Close())
@@ -240,7 +241,7 @@ func TestOneDamageCountsOnce(t *testing.T) {
 	original := t.TempDir()
 	smallStore(t, original)
 	s := open(t, original).State()
-	segment := func(n uint64) string { return wal.SegmentPath(storage.LogName, n) }
+	segment := func(n uint64) string { return wal.SegmentPath(datadir.Log, n) }
 	cut := func(path string) error { return os.Truncate(path, 100) }
 	change := func(at int64) func(string) error {
 		return func(path string) error {
@@ -260,10 +261,10 @@ func TestOneDamageCountsOnce(t *testing.T) {
 		"a lost segment before it":  {segment(1), os.Remove, 0},
 		"a lost segment after it":   {segment(s.Saved.Covers.Segment + 1), os.Remove, 0},
 		"a changed record after it": {segment(s.Saved.Covers.Segment + 1), change(200), 0},
-		"a changed state":           {storage.DatabaseName, change(s.at.state + 10), 0},
+		"a changed state":           {datadir.Database, change(s.at.state + 10), 0},
 		"a cut after it":            {segment(s.Saved.Covers.Segment + 1), func(path string) error { return os.Truncate(path, 600) }, 0},
-		"a cut database":            {storage.DatabaseName, func(path string) error { return os.Truncate(path, 10_000) }, 0},
-		"an empty database":         {storage.DatabaseName, func(path string) error { return os.Truncate(path, 0) }, 0},
+		"a cut database":            {datadir.Database, func(path string) error { return os.Truncate(path, 10_000) }, 0},
+		"an empty database":         {datadir.Database, func(path string) error { return os.Truncate(path, 0) }, 0},
 	} {
 		dir := t.TempDir()
 		must(t, os.CopyFS(dir, os.DirFS(original)))
@@ -313,7 +314,7 @@ func TestDamageInALargeChunkIsFound(t *testing.T) {
 		t.Fatalf("found %v before the damage", found)
 	}
 
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	data, err := os.ReadFile(path)
 	must(t, err)
 	data[bytes.Index(data, last[len(last)-16:])]++

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node"
 	"paxos/list"
@@ -226,12 +227,12 @@ func TestEachChangeOfAStoppedStoreEndsItsView(t *testing.T) {
 		}
 	}
 	for name, change := range map[string]func(dir string){
-		"identity":       func(dir string) { touch(t, dir, storage.IdentityName) },
-		"database":       func(dir string) { touch(t, dir, storage.DatabaseName) },
-		"meta page":      overwrite(storage.DatabaseName, 4096+64),
-		"end of the log": overwrite(filepath.Join(storage.LogName, wal.EndName), 8),
-		"log's folder":   func(dir string) { touch(t, dir, storage.LogName) },
-		"last segment":   func(dir string) { touch(t, wal.SegmentPath(filepath.Join(dir, storage.LogName), 1)) },
+		"identity":       func(dir string) { touch(t, dir, datadir.Identity) },
+		"database":       func(dir string) { touch(t, dir, datadir.Database) },
+		"meta page":      overwrite(datadir.Database, 4096+64),
+		"end of the log": overwrite(filepath.Join(datadir.Log, wal.EndName), 8),
+		"log's folder":   func(dir string) { touch(t, dir, datadir.Log) },
+		"last segment":   func(dir string) { touch(t, wal.SegmentPath(filepath.Join(dir, datadir.Log), 1)) },
 		"plan":           func(dir string) { must(t, os.MkdirAll(filepath.Join(dir, "repair", "plan"), 0o700)) },
 		"rebuild":        func(dir string) { must(t, os.MkdirAll(filepath.Join(dir, "rebuilds", "moving"), 0o700)) },
 	} {
@@ -291,14 +292,14 @@ func TestASummaryStartsAgainABoundedNumberOfTimes(t *testing.T) {
 		changes := 2
 		atEachStep(f, func() {
 			if changes--; changes >= 0 {
-				touch(t, dir, storage.DatabaseName)
+				touch(t, dir, datadir.Database)
 			}
 		})
 		if right, err := summary(f); !right || err != nil {
 			t.Errorf("%s, after two changes: right: %t, %v", name, right, err)
 		}
 		f = open(t, dir)
-		atEachStep(f, func() { touch(t, dir, storage.DatabaseName) })
+		atEachStep(f, func() { touch(t, dir, datadir.Database) })
 		if right, err := summary(f); right || !errors.Is(err, ErrChanged) || !strings.Contains(err.Error(), "keeps changing") {
 			t.Errorf("%s, with endless changes: right: %t, %v", name, right, err)
 		}
@@ -331,7 +332,7 @@ func TestDamageIsStillFoundInALaterView(t *testing.T) {
 	must(t, err)
 	defer f.Close()
 	f.State()
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	data, err := os.ReadFile(path)
 	must(t, err)
 	var stored []byte
@@ -402,7 +403,7 @@ func TestAListWithoutItsStateIsAnErrorAndNotEmpty(t *testing.T) {
 	dir := t.TempDir()
 	smallStore(t, dir)
 	f := open(t, dir)
-	atEachStep(f, func() { touch(t, dir, storage.DatabaseName) })
+	atEachStep(f, func() { touch(t, dir, datadir.Database) })
 	if err := f.Entries(0, func(uint64, []byte) error { return nil }); !errors.Is(err, ErrChanged) {
 		t.Error(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -18,7 +19,7 @@ import (
 // damaged. A store of release 0.3 or earlier has no bound until this release opens it.
 
 // boundName is the note with the bound.
-var boundName = filepath.Join(LogName, wal.NoteName)
+var boundName = filepath.Join(datadir.Log, wal.NoteName)
 
 // promiseReach is how far the bound is set above a round that exceeds it. So a commit writes the
 // bound only once in this many elections.

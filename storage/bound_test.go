@@ -28,7 +28,7 @@ func undoTransaction(t *testing.T, dir string) {
 
 // zeroLog overwrites the first block of each segment.
 func zeroLog(t *testing.T, dir string) {
-	paths, err := filepath.Glob(filepath.Join(dir, LogName, "*.wal"))
+	paths, err := filepath.Glob(filepath.Join(dir, datadir.Log, "*.wal"))
 	must(t, err)
 	for _, path := range paths {
 		file, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -90,7 +90,7 @@ func TestAnUndoneTransactionDoesNotEmptyACreatedStore(t *testing.T) {
 }
 
 func TestALogWithoutAProvenBoundIsNotSalvaged(t *testing.T) {
-	path := filepath.Join(testDir, LogName, wal.NoteName)
+	path := filepath.Join(testDir, datadir.Log, wal.NoteName)
 	for name, lose := range map[string]func(vfs.FS) error{
 		"an earlier release has opened the log": func(fs vfs.FS) error { return fs.Remove(path) },
 		"the bound is damaged":                  func(fs vfs.FS) error { return vfs.Replace(fs, path, make([]byte, 20)) },
@@ -108,7 +108,7 @@ func TestAnIntactLogProvesTheBoundAgain(t *testing.T) {
 	lost := ballot(7)
 	must(t, w.commit(&protocol.Promised{Ballot: lost}))
 	must(t, w.close(nil))
-	must(t, os.Remove(filepath.Join(w.real, LogName, wal.NoteName)))
+	must(t, os.Remove(filepath.Join(w.real, datadir.Log, wal.NoteName)))
 	_, err := w.open(false)
 	must(t, errors.Join(err, w.close(nil)))
 	zeroLog(t, w.real)

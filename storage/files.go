@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -24,10 +25,10 @@ type storeFiles struct {
 }
 
 func newStoreFiles(fsys vfs.FS, dir string, id Identity) *storeFiles {
-	return &storeFiles{fs: fsys, dir: dir, dbPath: filepath.Join(dir, DatabaseName), identity: id}
+	return &storeFiles{fs: fsys, dir: dir, dbPath: filepath.Join(dir, datadir.Database), identity: id}
 }
 
-func (f *storeFiles) logDir() string { return filepath.Join(f.dir, LogName) }
+func (f *storeFiles) logDir() string { return filepath.Join(f.dir, datadir.Log) }
 
 func (f *storeFiles) logReader() Log { return Log{FS: f.fs, Dir: f.dir} }
 

@@ -66,7 +66,7 @@ func (s *Store) displacedFile() string {
 			return f.path
 		}
 	}
-	path := filepath.Join(s.files.dir, IdentityName)
+	path := filepath.Join(s.files.dir, datadir.Identity)
 	if _, err := s.files.fs.Size(path); datadir.IsAbsent(err) {
 		return path
 	}

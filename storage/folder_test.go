@@ -21,9 +21,9 @@ func TestAStoreEndsWhenItsFilesAreNoLongerInPlace(t *testing.T) {
 	}
 	for name, displace := range map[string]func(dir string) error{
 		"folder":   remove(""),
-		"identity": remove(IdentityName),
-		"database": remove(DatabaseName),
-		"log":      remove(LogName),
+		"identity": remove(datadir.Identity),
+		"database": remove(datadir.Database),
+		"log":      remove(datadir.Log),
 		"segment":  remove(firstSegment),
 		"moved":    func(dir string) error { return os.Rename(dir, dir+"-moved") },
 		"replaced by a copy": func(dir string) error {
@@ -51,7 +51,7 @@ func TestAMissingLogIsNamedAndNotCreated(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := Options{Dir: t.TempDir(), Want: testIdentity, Salvage: func([]byte) bool { return true }}
 			_, err := Create(o, contents())
-			log := filepath.Join(o.Dir, LogName)
+			log := filepath.Join(o.Dir, datadir.Log)
 			must(t, errors.Join(err, os.RemoveAll(log)))
 			if mountPoint {
 				must(t, os.Mkdir(log, 0o700))

@@ -48,7 +48,7 @@ func refuseStored(o Options) error {
 		what, err = storedInLog(o)
 	}
 	if err == nil && what != "" {
-		err = fmt.Errorf("%w: %s: the file %q is missing, but %s: not formatted; %s", ErrCorrupt, o.Dir, IdentityName, what, datadir.NoIdentityRemedy)
+		err = fmt.Errorf("%w: %s: the file %q is missing, but %s: not formatted; %s", ErrCorrupt, o.Dir, datadir.Identity, what, datadir.NoIdentityRemedy)
 	}
 	return err
 }
@@ -96,7 +96,7 @@ func hasKeys(tx kv.Tx, b kv.Bucket) bool {
 // storedInLog describes data in the log that formatStore did not write, if any. formatStore writes one
 // batch with the identity, which may be torn, and the marker of a clean close.
 func storedInLog(o Options) (what string, err error) {
-	dir := filepath.Join(o.Dir, LogName)
+	dir := filepath.Join(o.Dir, datadir.Log)
 	if _, err := o.FS.List(dir); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
@@ -130,7 +130,7 @@ func formatLog(o Options, id Identity) (Position, error) {
 
 // clearLog removes the log of an interrupted format.
 func clearLog(o Options) error {
-	dir := filepath.Join(o.Dir, LogName)
+	dir := filepath.Join(o.Dir, datadir.Log)
 	if err := o.FS.MkdirAll(dir); err != nil {
 		return err
 	}
@@ -150,7 +150,7 @@ func clearLog(o Options) error {
 }
 
 func formatDatabase(o Options, id Identity, covers Position) error {
-	db, err := o.OpenDB(filepath.Join(o.Dir, DatabaseName), true)
+	db, err := o.OpenDB(filepath.Join(o.Dir, datadir.Database), true)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -78,7 +79,7 @@ func TestTheRepairOfAHeadHidesNoLostVote(t *testing.T) {
 
 func TestAHeadIsRepairedIfItsLogWaitsForAJournal(t *testing.T) {
 	o, head := withDamagedHead(t, true)
-	link := wal.SegmentPath(filepath.Join(o.Dir, LogName), math.MaxUint64)
+	link := wal.SegmentPath(filepath.Join(o.Dir, datadir.Log), math.MaxUint64)
 	must(t, vfs.Replace(cmp.Or(o.FS, vfs.FS(vfs.OS{})), link, nil))
 	if repaired, err := repairWith(o, head); !repaired || err != nil {
 		t.Errorf("%t, %v", repaired, err)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/vfs"
 	"paxos/wal"
@@ -119,7 +120,7 @@ func TestAPinKeepsWhatItsViewRefersTo(t *testing.T) {
 	w := onDisk(t, filepath.Join(t.TempDir(), "store"))
 	votesIn(t, w, 1, 1)
 	must(t, w.leave(0, 1))
-	needed := wal.SegmentPath(filepath.Join(w.real, LogName), w.store.DB.front.references[0].segment)
+	needed := wal.SegmentPath(filepath.Join(w.real, datadir.Log), w.store.DB.front.references[0].segment)
 	pin, err := w.store.DB.Pin()
 	must(t, err)
 	must(t, w.shortenAll())

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 
+	"paxos/internal/folder/datadir"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -40,7 +41,7 @@ func JournalError(err error, dir string) error {
 
 // refuseLinked returns an error if the store may lack votes that only a journal has.
 func refuseLinked(o Options) error {
-	err := wal.CheckUnlinked(o.FS, filepath.Join(o.Dir, LogName))
+	err := wal.CheckUnlinked(o.FS, filepath.Join(o.Dir, datadir.Log))
 	if errors.Is(err, wal.ErrLinked) {
 		return fmt.Errorf("%w: start and stop its host, with the folder %s beside the store; see docs/reference/recovery.md, A host's journal", err, JournalName)
 	}
@@ -49,7 +50,7 @@ func refuseLinked(o Options) error {
 
 // refuseUnreplayed is refuseLinked for tools, which may salvage a store whose journal is gone.
 func refuseUnreplayed(o Options) error {
-	if o.Pinned || !wal.AwaitsReplay(o.FS, filepath.Join(o.Dir, LogName), filepath.Join(o.Dir, "..", JournalName)) {
+	if o.Pinned || !wal.AwaitsReplay(o.FS, filepath.Join(o.Dir, datadir.Log), filepath.Join(o.Dir, "..", JournalName)) {
 		return nil
 	}
 	return refuseLinked(o)

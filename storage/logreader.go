@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/storage/kv"
 	"paxos/vfs"
@@ -118,7 +119,7 @@ type segmentFile struct {
 
 // open opens a segment. After an error, the result has no file.
 func (l Log) open(segment uint64) (segmentFile, error) {
-	path := wal.SegmentPath(filepath.Join(l.Dir, LogName), segment)
+	path := wal.SegmentPath(filepath.Join(l.Dir, datadir.Log), segment)
 	file, err := l.FS.OpenRead(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = fmt.Errorf("%w: %s is missing", ErrCorrupt, path)

@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paxos/internal/base/crc"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/vfs"
@@ -30,7 +31,7 @@ func newRandomSegment(t *testing.T) *randomSegment {
 	s := &randomSegment{data: make([]byte, 1<<20), faulty: vfs.NewFaulty(vfs.NewMem(1), vfs.Fault{})}
 	s.Log = Log{FS: s.faulty, Dir: testDir}
 	rand.Read(s.data)
-	dir := filepath.Join(testDir, LogName)
+	dir := filepath.Join(testDir, datadir.Log)
 	must(t, s.FS.MkdirAll(dir))
 	var err error
 	s.file, err = s.FS.Create(wal.SegmentPath(dir, 1))

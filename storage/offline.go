@@ -3,6 +3,7 @@ package storage
 import (
 	"fmt"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage/kv"
 )
@@ -42,7 +43,7 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 // FirstNeeded returns the first segment of the log without which Open refuses the store whose database tx reads.
 func (s *StateRecord) FirstNeeded(tx kv.Tx) (uint64, error) {
 	var front logFront
-	err := front.open(tx, &storeFiles{dbPath: DatabaseName})
+	err := front.open(tx, &storeFiles{dbPath: datadir.Database})
 	return front.firstNeeded(s.Covers), err
 }
 

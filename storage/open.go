@@ -71,13 +71,6 @@ type Options struct {
 	Salvage func(head []byte) bool
 }
 
-// Names in a store's folder.
-const (
-	IdentityName = datadir.Identity
-	DatabaseName = datadir.Database
-	LogName      = datadir.Log
-)
-
 func (o Options) withDefaults() (Options, error) {
 	o.FS = cmp.Or(o.FS, vfs.FS(vfs.OS{}))
 	if _, onDisk := o.FS.(vfs.OS); onDisk {
@@ -303,7 +296,7 @@ func (f *storeFiles) checkIdentity(tx kv.Tx) error {
 
 // readIdentityFile reads the identity file. A folder without it is not a store.
 func readIdentityFile(o Options) (Identity, error) {
-	path := filepath.Join(o.Dir, IdentityName)
+	path := filepath.Join(o.Dir, datadir.Identity)
 	data, err := readFile(o.FS, path, format.MaxIdentityBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Identity{}, notFormattedError(o)
@@ -329,15 +322,15 @@ func notFolderError(o Options) error {
 // notFormattedError returns an error with the remedy. If the folder holds parts of a store, the store
 // is damaged or its first start was interrupted. Init formats only the latter.
 func notFormattedError(o Options) error {
-	found := fmt.Sprintf("the folder has no file %q", IdentityName)
+	found := fmt.Sprintf("the folder has no file %q", datadir.Identity)
 	names, err := o.FS.List(o.Dir)
 	if err != nil || len(names) == 0 {
 		found = "the folder is empty or missing"
 	}
-	for _, part := range []string{DatabaseName, LogName} {
+	for _, part := range []string{datadir.Database, datadir.Log} {
 		if slices.Contains(names, part) {
 			return fmt.Errorf("%w in %s: there is a %q, but the file %q is missing: if there ever was a store it is damaged; %s; %s",
-				ErrNotFormatted, o.Dir, part, IdentityName, datadir.NoIdentityRemedy, datadir.UnfinishedRemedy)
+				ErrNotFormatted, o.Dir, part, datadir.Identity, datadir.NoIdentityRemedy, datadir.UnfinishedRemedy)
 		}
 	}
 	if slices.Contains(names, datadir.Repair) { // Init would put an empty list in the place of the restored one
@@ -356,7 +349,7 @@ func spareFiles(logBytes, segmentBytes int64) int {
 }
 
 func logOptions(o Options, id Identity) wal.Options {
-	log := wal.Options{FS: o.FS, Dir: filepath.Join(o.Dir, LogName), LogID: uint64(id.Store), SegmentBytes: o.SegmentBytes}
+	log := wal.Options{FS: o.FS, Dir: filepath.Join(o.Dir, datadir.Log), LogID: uint64(id.Store), SegmentBytes: o.SegmentBytes}
 	if o.SegmentBytes >= 4<<20 { // smaller ones are for stores that must stay small
 		log.KeepRecycled = spareFiles(cmp.Or(o.LogBytes, defaultLogBytes), o.SegmentBytes)
 	}
@@ -368,7 +361,7 @@ func refuseInterrupted(o Options) error {
 	if verdict := datadir.Judge(o.FS, o.Dir, 0); verdict.Interrupted() {
 		return verdict.Err
 	}
-	if _, err := o.FS.Size(filepath.Join(o.Dir, IdentityName)); errors.Is(err, syscall.ENOTDIR) {
+	if _, err := o.FS.Size(filepath.Join(o.Dir, datadir.Identity)); errors.Is(err, syscall.ENOTDIR) {
 		return notFolderError(o)
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 	"paxos/vfs"
 )
 
-var testDB = filepath.Join(testDir, DatabaseName)
+var testDB = filepath.Join(testDir, datadir.Database)
 
 // opened is an expected result of Open.
 type opened int
@@ -39,16 +39,16 @@ func changes(all ...change) change {
 func nothing(*testing.T, *world) {}
 
 func removeIdentity(t *testing.T, w *world) {
-	must(t, w.fs.Remove(filepath.Join(testDir, IdentityName)))
+	must(t, w.fs.Remove(filepath.Join(testDir, datadir.Identity)))
 }
 
 func removeDatabase(_ *testing.T, w *world) { w.dbs.Remove(testDB) }
 
 func removeLog(t *testing.T, w *world) {
-	names, err := w.fs.List(filepath.Join(testDir, LogName))
+	names, err := w.fs.List(filepath.Join(testDir, datadir.Log))
 	must(t, err)
 	for _, name := range names {
-		must(t, w.fs.Remove(filepath.Join(testDir, LogName, name)))
+		must(t, w.fs.Remove(filepath.Join(testDir, datadir.Log, name)))
 	}
 }
 
@@ -59,7 +59,7 @@ func rewriteIdentity(edit func(*Identity)) change {
 		id := testIdentity
 		id.Version, id.Store = FormatVersion, 1
 		edit(&id)
-		writeFile(t, w, IdentityName, id.encode())
+		writeFile(t, w, datadir.Identity, id.encode())
 	}
 }
 
@@ -107,7 +107,7 @@ func flipLast(v []byte) []byte { v[len(v)-1] ^= 1; return v }
 func lose([]byte) []byte       { return nil }
 
 // firstSegment is the first segment of a log that has dropped none.
-var firstSegment = filepath.Join(LogName, "0000000000000001.wal")
+var firstSegment = filepath.Join(datadir.Log, "0000000000000001.wal")
 
 // young creates a store with one batch in the log and no checkpoint.
 func young(t *testing.T, w *world) {
@@ -176,7 +176,7 @@ func beginRestore(t *testing.T, w *world) {
 
 // newIdentity is the identity file of a store that a
 // repair has created, relative to the repair's directory.
-var newIdentity = filepath.Join(datadir.StagedName, IdentityName)
+var newIdentity = filepath.Join(datadir.StagedName, datadir.Identity)
 
 // TestRecoveryTable covers the table in docs/internals/storage.md. Each name starts with the row's number.
 func TestRecoveryTable(t *testing.T) {
@@ -203,24 +203,24 @@ func TestRecoveryTable(t *testing.T) {
 		{"4 identity lost, checkpoint in the database", old, removeIdentity, refused, refused, nil, "repair rebuild"},
 		{"4 identity and log lost, checkpoint in the database", old, changes(removeIdentity, removeLog), refused, refused, nil, "repair rebuild"},
 		{"4 identity lost, database damaged", old, changes(removeIdentity, removeLog, damageValue(format.BucketMeta, []byte(format.KeyState), flipLast)), refused, refused, nil, ""},
-		{"5 identity damaged", old, flip(IdentityName, 20), refused, refused, ErrCorrupt, IdentityName},
-		{"5 identity empty", old, func(t *testing.T, w *world) { writeFile(t, w, IdentityName, nil) }, refused, refused, ErrCorrupt, IdentityName},
+		{"5 identity damaged", old, flip(datadir.Identity, 20), refused, refused, ErrCorrupt, datadir.Identity},
+		{"5 identity empty", old, func(t *testing.T, w *world) { writeFile(t, w, datadir.Identity, nil) }, refused, refused, ErrCorrupt, datadir.Identity},
 		{"6 another cluster", old, rewriteIdentity(func(id *Identity) { id.Cluster = 8 }), refused, refused, ErrForeign, "cluster"},
 		{"6 another role", old, rewriteIdentity(func(id *Identity) { id.Role = protocol.RoleLearner }), refused, refused, ErrForeign, "learner 1"},
 		{"6 another id", old, rewriteIdentity(func(id *Identity) { id.ID = 2 }), refused, refused, ErrForeign, "acceptor 2"},
 		{"6 another format", old, rewriteIdentity(func(id *Identity) { id.Version = 2 }), refused, refused, ErrForeign, "format 2"},
-		{"7 database missing", old, removeDatabase, refused, refused, ErrCorrupt, DatabaseName},
-		{"8 database of another store", old, rewriteIdentity(func(id *Identity) { id.Store = 77 }), refused, refused, ErrCorrupt, DatabaseName},
-		{"8 database without identity", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 identity in the database damaged", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 state damaged", old, damageValue(format.BucketMeta, []byte(format.KeyState), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 state lost", old, damageValue(format.BucketMeta, []byte(format.KeyState), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 head damaged", old, damageValue(format.BucketMeta, []byte(format.KeyHead), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 head lost", old, damageValue(format.BucketMeta, []byte(format.KeyHead), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 vote damaged", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), flipLast), refused, refused, ErrCorrupt, DatabaseName},
-		{"9 vote lost", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), lose), refused, refused, ErrCorrupt, DatabaseName},
-		{"10 log missing, never checkpointed", young, removeLog, refused, refused, ErrCorrupt, LogName},
-		{"10 log missing, checkpointed", old, removeLog, refused, refused, ErrCorrupt, LogName},
+		{"7 database missing", old, removeDatabase, refused, refused, ErrCorrupt, datadir.Database},
+		{"8 database of another store", old, rewriteIdentity(func(id *Identity) { id.Store = 77 }), refused, refused, ErrCorrupt, datadir.Database},
+		{"8 database without identity", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), lose), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 identity in the database damaged", old, damageValue(format.BucketMeta, []byte(format.KeyIdentity), flipLast), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 state damaged", old, damageValue(format.BucketMeta, []byte(format.KeyState), flipLast), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 state lost", old, damageValue(format.BucketMeta, []byte(format.KeyState), lose), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 head damaged", old, damageValue(format.BucketMeta, []byte(format.KeyHead), flipLast), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 head lost", old, damageValue(format.BucketMeta, []byte(format.KeyHead), lose), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 vote damaged", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), flipLast), refused, refused, ErrCorrupt, datadir.Database},
+		{"9 vote lost", changes(old, votesOfFormat1(vote(5, 60))), damageValue(format.BucketVotes, format.NumberKey(60), lose), refused, refused, ErrCorrupt, datadir.Database},
+		{"10 log missing, never checkpointed", young, removeLog, refused, refused, ErrCorrupt, datadir.Log},
+		{"10 log missing, checkpointed", old, removeLog, refused, refused, ErrCorrupt, datadir.Log},
 		{"11 log damaged before its end", young, flipRecord, refused, refused, ErrCorrupt, firstSegment},
 		{"12 all there", young, nothing, isRestored, isRestored, nil, ""},
 		{"12 all there, checkpointed", old, nothing, isRestored, isRestored, nil, ""},
@@ -302,7 +302,7 @@ func TestACheckpointOlderThanTheLogIsFoundOut(t *testing.T) {
 	w.kill()
 	w.dbs = older
 	w.armFaults(vfs.Fault{}, kv.Fault{})
-	if _, err := w.open(false); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), LogName) {
+	if _, err := w.open(false); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), datadir.Log) {
 		t.Errorf("opened with an older database: %v", err)
 	}
 }

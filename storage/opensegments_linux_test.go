@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paxos/internal/core/section"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -37,7 +38,7 @@ func (w *world) openForReading(t *testing.T) (n int) {
 	must(t, err)
 	for _, fd := range all {
 		target, _ := os.Readlink(fd) // the descriptor of Glob is closed
-		if info, err := os.Lstat(fd); err == nil && info.Mode()&0o200 == 0 && filepath.Dir(target) == filepath.Join(dir, LogName) {
+		if info, err := os.Lstat(fd); err == nil && info.Mode()&0o200 == 0 && filepath.Dir(target) == filepath.Join(dir, datadir.Log) {
 			n++
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/folder/datadir"
 	"paxos/storage/kv"
 )
 
@@ -46,6 +45,3 @@ func (d *Database) Pinned() bool {
 	d.front.forgetLostPins()
 	return len(d.front.pins) > 0
 }
-
-// SocketName is the name of the inspect socket of a running process, in the store's folder.
-const SocketName = datadir.Socket

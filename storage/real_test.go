@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 )
@@ -65,7 +66,7 @@ func copyFile(from, to string) error {
 // image returns the contents of the database without the hole at its end.
 func image(t *testing.T, dir string) []byte {
 	t.Helper()
-	data, err := os.ReadFile(filepath.Join(dir, DatabaseName))
+	data, err := os.ReadFile(filepath.Join(dir, datadir.Database))
 	must(t, err)
 	for page := make([]byte, 4096); bytes.HasSuffix(data, page); { // much faster than TrimRight alone
 		data = data[:len(data)-len(page)]
@@ -75,7 +76,7 @@ func image(t *testing.T, dir string) []byte {
 
 func plantImage(t *testing.T, dir string, data []byte, size int) {
 	t.Helper()
-	path := filepath.Join(dir, DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	must(t, os.Remove(path))
 	must(t, os.WriteFile(path, data, 0o600))
 	must(t, os.Truncate(path, int64(size)))
@@ -117,7 +118,7 @@ func TestACrashWithinACheckpointLeavesTheOldOneOrTheNew(t *testing.T) {
 		old.reference.may(c)
 		must(t, w.store.DB.Checkpoint(c))
 		after := image(t, w.real)
-		info, err := os.Stat(filepath.Join(w.real, DatabaseName))
+		info, err := os.Stat(filepath.Join(w.real, datadir.Database))
 		must(t, err)
 		plantImage(t, copied, halfCommitted(rng, before, after), int(info.Size()))
 		r, err := old.open(false)
@@ -178,7 +179,7 @@ func TestDamageOfTheDatabaseFileIsNoticedAndNamed(t *testing.T) {
 			continue // a free page or unused space
 		}
 		noticed++
-		if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), filepath.Join(copied, DatabaseName)) {
+		if !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), filepath.Join(copied, datadir.Database)) {
 			t.Fatalf("the error does not name the damaged file: %v", err)
 		}
 	}

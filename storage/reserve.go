@@ -48,7 +48,7 @@ func readReserved(o Options) (Identity, error) {
 
 // chooseIdentity returns the identity of a new store, and the function that writes its file.
 func chooseIdentity(o Options) (id Identity, commit func() error, err error) {
-	path := filepath.Join(o.Dir, IdentityName)
+	path := filepath.Join(o.Dir, datadir.Identity)
 	if len(o.Bindings) == 0 {
 		id = o.Want
 		id.Store = o.RandomStore()

@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
 	"paxos/storage/kv"
@@ -129,7 +130,7 @@ func TestALogWithoutItsLastSegmentIsNotSalvaged(t *testing.T) {
 		must(t, w.commit(vote(1, i)))
 	}
 	w.kill()
-	must(t, w.fs.Remove(wal.SegmentPath(filepath.Join(testDir, LogName), 2)))
+	must(t, w.fs.Remove(wal.SegmentPath(filepath.Join(testDir, datadir.Log), 2)))
 	if _, err := w.openRepairing(nil); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("%v, want %v", err, ErrCorrupt)
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/vfs"
@@ -319,7 +320,7 @@ func TestAnUnreadableChunkEndsTheStore(t *testing.T) {
 	must(t, w.putChunks(1, 2))
 	w.dbs.Damage(testDB, format.BucketChunks, format.NumberKey(1), flipLast)
 	_, first := w.store.Chunk(1)
-	if !errors.Is(first, ErrCorrupt) || !strings.Contains(first.Error(), DatabaseName) {
+	if !errors.Is(first, ErrCorrupt) || !strings.Contains(first.Error(), datadir.Database) {
 		t.Errorf("chunk 1: %v", first)
 	}
 	if _, err := w.store.Chunk(2); err != first { //nolint:errorlint // the identical error

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/server/listclient"
-	"paxos/storage"
 )
 
 func TestAServerRebuildsItsStoreWithoutARestart(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAServerRebuildsItsStoreWithoutARestart(t *testing.T) {
 	}
 
 	ok(t, s.Process(3).Stop())
-	ok(t, os.Remove(filepath.Join(s.DataDir(3), storage.DatabaseName)))
+	ok(t, os.Remove(filepath.Join(s.DataDir(3), datadir.Database)))
 	s.refusedToStart(3, cli.ExitCorrupt) // without the flag
 	s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--yes")
 	ok(t, s.Start(3))

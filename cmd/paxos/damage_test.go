@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/server/listclient"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -36,7 +36,7 @@ func garbleLastBlock(t *testing.T, dir string) (file string) {
 	t.Helper()
 	records := recordsIn(t, dir)
 	last := records[len(records)-1]
-	file = wal.SegmentPath(filepath.Join(dir, storage.LogName), last.At.Segment)
+	file = wal.SegmentPath(filepath.Join(dir, datadir.Log), last.At.Segment)
 	f, err := os.OpenFile(file, os.O_RDWR, 0)
 	ok(t, err)
 	defer f.Close()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/list"
 	"paxos/protocol"
@@ -38,7 +39,7 @@ func asOwner(t *testing.T, dir string) {
 // A command that is run as the wrong user must report that. The store
 // and the disk are not damaged, and no vote may be lost because of it.
 func TestWhatOneMayNotReadIsNotDamaged(t *testing.T) {
-	for _, name := range []string{".", storage.IdentityName, storage.DatabaseName, storage.LogName, filepath.Join(storage.LogName, "0000000000000001.wal")} {
+	for _, name := range []string{".", datadir.Identity, datadir.Database, datadir.Log, filepath.Join(datadir.Log, "0000000000000001.wal")} {
 		t.Run(name, func(t *testing.T) {
 			dir := makeStore(t)
 			asOwner(t, dir)

@@ -124,7 +124,7 @@ func TestReadersAndTheSourcesOfARepairNeedOnlyTheRightToRead(t *testing.T) {
 // The socket admits only its owner, and outlives a killed process.
 func TestAnotherUserCanInspectAKilledNode(t *testing.T) {
 	dir := makeStore(t)
-	path, done, err := datadir.SocketPath(dir, storage.SocketName)
+	path, done, err := datadir.SocketPath(dir, datadir.Socket)
 	ok(t, err)
 	defer done()
 	listener, err := net.ListenUnix("unix", &net.UnixAddr{Name: path})
@@ -142,7 +142,7 @@ func TestAStoreThatIsBeingReplacedIsNotDamaged(t *testing.T) {
 	dir := makeStore(t)
 	held, err := recovery.Take(dir)
 	ok(t, err)
-	ok(t, os.Remove(filepath.Join(dir, storage.IdentityName)))
+	ok(t, os.Remove(filepath.Join(dir, datadir.Identity)))
 	p := program(t, t.TempDir(), "inspect", dir)
 	if code := p.wait(); code != cli.ExitFailed || !strings.Contains(p.stderr(), "is making a new one") {
 		t.Errorf("exit code %d: %s", code, p.stderr())

@@ -14,11 +14,11 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
-	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -47,7 +47,7 @@ func newHousekeeping(t *testing.T) *housekeeping {
 	h.paxos("trim", h.File(), "--before", fmt.Sprint(keptFrom), "--yes")
 	for i := 1; i <= 3; i++ {
 		h.until("the trim to leave a spare", func() bool {
-			spares, _ := filepath.Glob(filepath.Join(h.DataDir(i), storage.LogName, "*.spare"))
+			spares, _ := filepath.Glob(filepath.Join(h.DataDir(i), datadir.Log, "*.spare"))
 			return len(spares) > 0
 		})
 	}
@@ -79,7 +79,7 @@ func (h housekeeping) reset(t *testing.T) *housekeeping {
 
 // files returns the names of all that the stopped stores have, and of the socket of a running one.
 func (h *housekeeping) files() []string {
-	names := []string{storage.SocketName}
+	names := []string{datadir.Socket}
 	for i := 1; i <= 3; i++ {
 		ok(h.t, fs.WalkDir(os.DirFS(h.DataDir(i)), ".", func(name string, _ fs.DirEntry, err error) error {
 			names = append(names, name)
@@ -254,10 +254,10 @@ func (h *housekeeping) deleteAndRecover(running bool, files map[int]string) (ref
 // storesWithValuesIn returns in how many saved stores a file may have the only copy of a value, or of its place.
 func (h *housekeeping) storesWithValuesIn(name string) (n int) {
 	for i := 1; i <= 3; i++ {
-		log := filepath.Join(h.saved, fmt.Sprint(i), storage.LogName)
-		found := name == storage.DatabaseName || name == storage.LogName
+		log := filepath.Join(h.saved, fmt.Sprint(i), datadir.Log)
+		found := name == datadir.Database || name == datadir.Log
 		ok(h.t, wal.Inspect(wal.Options{FS: vfs.OS{}, Dir: log}, wal.Position{}, func(f wal.Found) error {
-			found = found || f.Kind == wal.KindRecord && name == wal.SegmentPath(storage.LogName, f.At.Segment)
+			found = found || f.Kind == wal.KindRecord && name == wal.SegmentPath(datadir.Log, f.At.Segment)
 			return nil
 		}))
 		if found {
@@ -287,7 +287,7 @@ func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
 						}
 						refused, recovered := h.deleteAndRecover(running, files)
 						switch {
-						case holders == 0 && name != storage.IdentityName && len(refused) > 0:
+						case holders == 0 && name != datadir.Identity && len(refused) > 0:
 							t.Errorf("servers %v do not start without it", refused)
 						case holders == 3 && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
 						case !recovered:

@@ -61,7 +61,7 @@ func (l loggedStore) make(t *testing.T) (dir string, records []wal.Found) {
 func tear(t *testing.T, dir string) {
 	t.Helper()
 	damageLastBatch(t, dir)
-	ok(t, os.Remove(filepath.Join(dir, storage.LogName, "end")))
+	ok(t, os.Remove(filepath.Join(dir, datadir.Log, "end")))
 }
 
 func absent(t *testing.T, path string) {
@@ -129,14 +129,14 @@ func TestDamageThatSparesTheVotesHidesNoValue(t *testing.T) {
 func TestALostLogMakesACopyIncomplete(t *testing.T) {
 	t.Parallel()
 	dir, _ := loggedStore{voters: 1, values: 20}.make(t)
-	ok(t, os.RemoveAll(filepath.Join(dir, storage.LogName)))
+	ok(t, os.RemoveAll(filepath.Join(dir, datadir.Log)))
 	copiesAre(t, dir, cli.ExitCorrupt, "the log is missing", "")
 }
 
 func TestAFolderWithoutAReadableCheckpointNamesOtherSources(t *testing.T) {
 	t.Parallel()
 	dir, _ := loggedStore{voters: 1, values: 20}.make(t)
-	ok(t, os.Remove(filepath.Join(dir, storage.DatabaseName)))
+	ok(t, os.Remove(filepath.Join(dir, datadir.Database)))
 	file := filepath.Join(t.TempDir(), "copy")
 	for _, args := range [][]string{{"export", dir, "--out", file}, {"backup", dir, file}} {
 		failsWith(t, cli.ExitCorrupt, args, "another node's folder")
@@ -215,7 +215,7 @@ func TestAnExportKeepsTheValuesBeforeADamagedChunk(t *testing.T) {
 	ok(t, err)
 	chunk, err := stopped.Chunk(1)
 	ok(t, errors.Join(err, stopped.Close()))
-	database := filepath.Join(dir, storage.DatabaseName)
+	database := filepath.Join(dir, datadir.Database)
 	content := []byte(readFile(t, database))
 	content[strings.LastIndex(string(content), string(chunk))+len(chunk)-1] ^= 1
 	ok(t, os.WriteFile(database, content, 0o600))

@@ -152,7 +152,7 @@ func TestBindingsCanBeMatchedToStores(t *testing.T) {
 // In JSON too, unreadable data must not be reported as known.
 func TestDamageStandsInJSON(t *testing.T) {
 	dir := makeStore(t)
-	ok(t, os.Truncate(filepath.Join(dir, storage.DatabaseName), 0))
+	ok(t, os.Truncate(filepath.Join(dir, datadir.Database), 0))
 	for _, args := range inspectCommands(dir) {
 		if args[0] == "verify" || args[0] == "wal" {
 			continue // verify lists findings, and wal does not read the database
@@ -230,7 +230,7 @@ func TestInspectReportsWhatIsNoStore(t *testing.T) {
 	}{
 		{[]string{"store", top}, cli.ExitRefused, "server-2"},
 		{[]string{"verify", filepath.Join(top, "nowhere")}, cli.ExitRefused, "no such file"},
-		{[]string{"store", filepath.Join(dir, storage.DatabaseName)}, cli.ExitRefused, "a file, not a folder"},
+		{[]string{"store", filepath.Join(dir, datadir.Database)}, cli.ExitRefused, "a file, not a folder"},
 		{[]string{"list", top, "--from", "x"}, cli.ExitUsage, "\"--from\" flag: must be a non-negative integer"},
 		{[]string{"diff", top}, cli.ExitUsage, "two folders"},
 		{[]string{"store", top, "--output", "xml"}, cli.ExitUsage, "table or json"},
@@ -364,7 +364,7 @@ func TestAParentFolderShowsTheDamageAndRemedyOfEachStore(t *testing.T) {
 	prints(t, []string{"inspect", "verify", top}, "no damage found")
 	damaged := 0
 	for role, remedy := range remedies {
-		log := filepath.Join(top, role.String(), storage.LogName)
+		log := filepath.Join(top, role.String(), datadir.Log)
 		ok(t, os.RemoveAll(log))
 		damaged++
 		code, out, _ := inspected(t, "verify", top)
@@ -382,7 +382,7 @@ func TestAnInterruptedRepairFailsVerifyButHidesNoOtherStore(t *testing.T) {
 	top := t.TempDir()
 	makeStoreOf(t, filepath.Join(top, "whole"), protocol.RoleServer, list.Options{})
 	ok(t, os.MkdirAll(filepath.Join(top, "half", datadir.Staged), 0o755))
-	writeFile(t, filepath.Join(top, "half", datadir.Staged, storage.IdentityName), "")
+	writeFile(t, filepath.Join(top, "half", datadir.Staged, datadir.Identity), "")
 	writeFile(t, filepath.Join(top, "half", datadir.Plan), "")
 	prints(t, []string{"inspect", top}, "3,000 values")
 	if code, _, errOut := inspected(t, "verify", top); code == cli.ExitOK || !strings.Contains(errOut, "half") {

@@ -16,7 +16,6 @@ import (
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
-	"paxos/storage"
 )
 
 func TestTwoServersAndAWitnessContinueWithoutOneServer(t *testing.T) {
@@ -75,7 +74,7 @@ func TestAServerThatDifferedFromAMajorityIsRebuilt(t *testing.T) {
 	s.appendAll(1, 5)
 	s.Process(2).Kill()
 	marker := filepath.Join(s.DataDir(2), datadir.DivergedFile)
-	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), storage.IdentityName))) // as Notes.MarkDiverged does
+	writeFile(t, marker, readFile(t, filepath.Join(s.DataDir(2), datadir.Identity))) // as Notes.MarkDiverged does
 	s.refusedToStart(2, cli.ExitCorrupt)
 	s.paxos("repair", "rebuild", s.DataDir(2), "--cluster", s.File(), "--yes")
 	if _, err := os.Stat(marker); err == nil {

@@ -22,7 +22,6 @@ import (
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/server/listclient"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -78,7 +77,7 @@ func TestWhatServersAndRepairsCreateIsClosedToOthers(t *testing.T) {
 	closedToOthers(t, input+".import*", backup, filepath.Join(files, "export"))
 
 	ok(t, s.Process(3).Stop())
-	ok(t, os.Remove(filepath.Join(s.DataDir(3), storage.DatabaseName)))
+	ok(t, os.Remove(filepath.Join(s.DataDir(3), datadir.Database)))
 	ok(t, s.Start(3))
 	s.untilIntegrity(3, "to rebuild its store", func(i listclient.Integrity) bool { return i.Repairs == 1 })
 	s.settled(s.File(), 1, 2, 4)

@@ -16,6 +16,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/store"
 	"paxos/engine"
+	"paxos/internal/folder/datadir"
 	"paxos/storage"
 )
 
@@ -138,7 +139,7 @@ func rotNewestImage(t *testing.T, dir string) {
 	rotten := bytes.Clone(piece)
 	ok(t, s.Close())
 	rotten[len(rotten)-1] ^= 1
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	file, err := os.ReadFile(path)
 	ok(t, err)
 	ok(t, os.WriteFile(path, bytes.ReplaceAll(file, piece, rotten), 0o644))

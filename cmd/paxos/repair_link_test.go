@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
-	"paxos/storage"
 )
 
 func TestACutThatIsOnlyShownRefusesALinkedLog(t *testing.T) {
@@ -15,7 +15,7 @@ func TestACutThatIsOnlyShownRefusesALinkedLog(t *testing.T) {
 		dir, volume := filepath.Join(t.TempDir(), "store"), filepath.Join(t.TempDir(), "volume")
 		roleStore(t, dir, role, 2)
 		damageLog(t, dir)
-		log := filepath.Join(dir, storage.LogName)
+		log := filepath.Join(dir, datadir.Log)
 		ok(t, os.Rename(log, volume))
 		ok(t, os.Symlink(volume, log))
 		failsWith(t, cli.ExitRefused, append([]string{"repair", "cut-tail", dir, "--dry-run"}, flags...), "is a symbolic link")

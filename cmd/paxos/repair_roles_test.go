@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -84,7 +85,7 @@ func TestATornTailNeedsNothing(t *testing.T) {
 	prints(t, []string{"repair", "cut-tail", dir, "--id", "4", "--dry-run"}, "log damaged", "were acknowledged")
 
 	// The same batch is only torn if the log has no record that it was acknowledged.
-	ok(t, os.Remove(filepath.Join(dir, storage.LogName, wal.EndName)))
+	ok(t, os.Remove(filepath.Join(dir, datadir.Log, wal.EndName)))
 	before := readFile(t, filepath.Join(dir, "identity"))
 	prints(t, []string{"repair", "cut-tail", dir, "--id", "4", "--yes"}, "torn", "Nothing to do")
 	if readFile(t, filepath.Join(dir, "identity")) != before {
@@ -197,7 +198,7 @@ func TestABackupIsRestoredIntoAnEmptyFolderOnly(t *testing.T) {
 func TestAStoreWithoutItsLogIsExportedAndCut(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "acceptor-2")
 	old := roleStore(t, dir, protocol.RoleAcceptor, 2)
-	ok(t, os.RemoveAll(filepath.Join(dir, storage.LogName)))
+	ok(t, os.RemoveAll(filepath.Join(dir, datadir.Log)))
 	for _, args := range [][]string{{"export", dir}, {"export", dir, "--skip-damaged"}} {
 		if code, stdout, stderr := call(t, "", args...); code != cli.ExitCorrupt || stdout != "any text\n\"\n" || !strings.Contains(stderr, "the log is missing") {
 			t.Errorf("%v: exit code %d, %q, %s", args, code, stdout, stderr)
@@ -215,11 +216,11 @@ func TestAStoreWithoutItsIdentityIsNoEmptyFolder(t *testing.T) {
 	roleStore(t, from, protocol.RoleAcceptor, 1)
 	for what, spoil := range map[string]func(dir string) error{
 		"checkpoint.db": func(string) error { return nil },
-		"log":           func(dir string) error { return os.Remove(filepath.Join(dir, storage.DatabaseName)) },
+		"log":           func(dir string) error { return os.Remove(filepath.Join(dir, datadir.Database)) },
 	} {
 		ok(t, os.RemoveAll(dir))
 		old := roleStore(t, dir, protocol.RoleAcceptor, 2)
-		ok(t, errors.Join(os.Remove(filepath.Join(dir, storage.IdentityName)), spoil(dir)))
+		ok(t, errors.Join(os.Remove(filepath.Join(dir, datadir.Identity)), spoil(dir)))
 		rebuild := func(id string) (int, string) {
 			code, stdout, stderr := call(t, "", "repair", "rebuild", dir, "--id", id, "--from", from, "--yes")
 			return code, stdout + stderr
@@ -234,9 +235,9 @@ func TestAStoreWithoutItsIdentityIsNoEmptyFolder(t *testing.T) {
 	}
 	ok(t, os.RemoveAll(dir))
 	roleStore(t, dir, protocol.RoleAcceptor, 2)
-	for _, name := range []string{storage.IdentityName, storage.DatabaseName} {
+	for _, name := range []string{datadir.Identity, datadir.Database} {
 		ok(t, os.WriteFile(filepath.Join(dir, name), []byte("no more"), 0o644))
 	}
-	ok(t, os.RemoveAll(filepath.Join(dir, storage.LogName)))
+	ok(t, os.RemoveAll(filepath.Join(dir, datadir.Log)))
 	prints(t, []string{"repair", "rebuild", dir, "--id", "4", "--from", from, "--yes"}, "unreadable")
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
@@ -36,7 +37,7 @@ func TestALogWithoutItsSegmentIsCutAndTheServerVotesAgainByADecidedChangeOnly(t 
 	s.Process(3).Kill()
 	old, err := storage.ReadIdentity(s.DataDir(3))
 	ok(t, err)
-	file := wal.SegmentPath(filepath.Join(s.DataDir(3), storage.LogName), 1)
+	file := wal.SegmentPath(filepath.Join(s.DataDir(3), datadir.Log), 1)
 	ok(t, os.Remove(file))
 	s.refusedToStart(3, cli.ExitCorrupt)
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/internal/node/meter"
 	"paxos/protocol"
@@ -35,7 +36,7 @@ func (h *manualHost) kill() wal.Position {
 
 // changeLog changes the segment that contains a position.
 func (h *manualHost) changeLog(at wal.Position, change func(vfs.File) error) {
-	file, err := h.fs.Open(wal.SegmentPath("store/"+storage.LogName, at.Segment))
+	file, err := h.fs.Open(wal.SegmentPath("store/"+datadir.Log, at.Segment))
 	must(h.w.t, err)
 	must(h.w.t, errors.Join(change(file), file.Sync(), file.Close()))
 }
@@ -170,7 +171,7 @@ func withChunks(t *testing.T, servers int) (*manualCluster, []string) {
 // flipChunk flips a bit of a chunk in the database.
 func (h *manualHost) flipChunk(number uint64) {
 	flip := func(value []byte) []byte { value[0] ^= 1; return value }
-	if !h.db.Damage("store/"+storage.DatabaseName, format.BucketChunks, format.NumberKey(number), flip) {
+	if !h.db.Damage("store/"+datadir.Database, format.BucketChunks, format.NumberKey(number), flip) {
 		h.w.t.Fatalf("%v has no chunk %d", h.peer, number)
 	}
 }

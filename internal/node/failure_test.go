@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
 )
@@ -94,7 +94,7 @@ func TestALearnerWhoseReaderNeverReadsEndsAllTheSame(t *testing.T) {
 type faultyLog struct{ *vfs.Faulty }
 
 func (f faultyLog) Create(path string) (vfs.File, error) {
-	if filepath.Base(filepath.Dir(path)) != storage.LogName {
+	if filepath.Base(filepath.Dir(path)) != datadir.Log {
 		return vfs.OS{}.Create(path)
 	}
 	return f.Faulty.Create(path)

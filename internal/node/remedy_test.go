@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -18,7 +19,7 @@ func TestTheRemedyForAStoreFitsItsRole(t *testing.T) {
 		protocol.RoleLearner:  "--from",
 	} {
 		c := newTestCluster(t, 1)
-		for harm, file := range map[string]string{"lost": "", "identity lost": storage.DatabaseName, "damaged": storage.IdentityName} {
+		for harm, file := range map[string]string{"lost": "", "identity lost": datadir.Database, "damaged": datadir.Identity} {
 			o := c.options(role, 1)
 			o.DataDir = t.TempDir()
 			o.Init = false

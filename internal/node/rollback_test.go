@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 	"paxos/storage"
@@ -114,7 +115,7 @@ func TestAnIdleLeaderNoticesThatItsFilesAreDeleted(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	leader, _ := w.led(3)
 	w.pass(3 * time.Second)
-	ensure.NoError(t, leader.fs.Remove(filepath.Join("store", storage.IdentityName)))
+	ensure.NoError(t, leader.fs.Remove(filepath.Join("store", datadir.Identity)))
 	began := w.now
 	leader.expectEnd(storage.ErrCorrupt)
 	if took := w.now.Sub(began); took > 2*time.Second {

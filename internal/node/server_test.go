@@ -16,12 +16,12 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/transport"
 	"paxos/internal/transport/memory"
 	"paxos/list"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -350,7 +350,7 @@ func TestAFullDiskGetsTheSpareFilesOfTheLog(t *testing.T) {
 		must(t, c.startServers()[0].Stop())
 		const spares = 8
 		for id := range spares {
-			must(t, os.WriteFile(filepath.Join(dir, storage.LogName, fmt.Sprintf("%016x.spare", 100+id)), make([]byte, segmentBytes), 0o600))
+			must(t, os.WriteFile(filepath.Join(dir, datadir.Log, fmt.Sprintf("%016x.spare", 100+id)), make([]byte, segmentBytes), 0o600))
 		}
 		var free atomic.Int64
 		free.Store(1000)

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/node/groupcommit"
 	"paxos/internal/node/machine"
@@ -69,7 +70,7 @@ func TestOnlyAHurriedWorkerCompressesQuicklyAndEvictsTheDatabase(t *testing.T) {
 		}
 		want, evicted := list.Encoding{Whole: true}.Append(nil, raw), []string(nil) // a learner has no sections
 		if hurried {
-			want, evicted = list.EncodeBriefChunk(nil, raw), []string{"/d/" + storage.DatabaseName}
+			want, evicted = list.EncodeBriefChunk(nil, raw), []string{"/d/" + datadir.Database}
 		}
 		if got := w.encode(nil, raw); !bytes.Equal(got, want) || !slices.Equal(files.paths, evicted) {
 			t.Errorf("hurried %t: a chunk of %d bytes, evicted %q; want %d bytes and %q", hurried, len(got), files.paths, len(want), evicted)

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/storage"
 )
 
@@ -24,7 +25,7 @@ func rotChunk(t testing.TB, dir string, number uint64) {
 	must(t, err)
 	chunk = bytes.Clone(chunk)
 	must(t, s.Close())
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	file, err := os.ReadFile(path)
 	must(t, err)
 	if bytes.Count(file, chunk) != 1 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/folder/backup"
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -83,7 +84,7 @@ func addRotten(t testing.TB, dir string, id protocol.NodeID, index uint64, piece
 	must(t, w.Put(storage.Piece{Data: piece, Bytes: len(raw)}))
 	must(t, w.Finish(index))
 	must(t, s.Close(nil))
-	path := filepath.Join(dir, storage.DatabaseName)
+	path := filepath.Join(dir, datadir.Database)
 	file, err := os.ReadFile(path)
 	must(t, err)
 	if bytes.Count(file, piece) != 1 {
@@ -173,7 +174,7 @@ func TestNoToolTakesAListWhoseFrontIsGone(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if exists(filepath.Join(to, storage.IdentityName)) {
+	if exists(filepath.Join(to, datadir.Identity)) {
 		t.Error("a store was created from it")
 	}
 }

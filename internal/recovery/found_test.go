@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -340,7 +341,7 @@ func TestANewClusterNamesTheWayPastAFolderThatItCannotUse(t *testing.T) {
 	dirs := []string{t.TempDir(), t.TempDir()}
 	makeStore(t, dirs[0], 1, 12)
 	makeStore(t, dirs[1], 2, 12)
-	must(t, os.Remove(filepath.Join(dirs[1], storage.DatabaseName)))
+	must(t, os.Remove(filepath.Join(dirs[1], datadir.Database)))
 	left := Survivors{Folders: []*Folder{take(t, dirs[0]), take(t, dirs[1])}}
 	if err := left.Look(new(Plan)); !errors.Is(err, storage.ErrCorrupt) || !strings.Contains(err.Error(), "leave this folder out") {
 		t.Error(err)
@@ -353,7 +354,7 @@ func TestANewClusterAdvisesToLeaveOutOnlyAnEmptyStore(t *testing.T) {
 	must(t, createEmpty(empty, identity(1), []protocol.Member{{ID: 1, Address: "127.0.0.1:1"}}))
 	makeStore(t, voted, 1, 0, vote(3, 1))
 	makeStore(t, damaged, 1, 0, vote(3, 1))
-	must(t, os.RemoveAll(filepath.Join(damaged, storage.LogName)))
+	must(t, os.RemoveAll(filepath.Join(damaged, datadir.Log)))
 	founder := t.TempDir()
 	makeStoreOf(t, founder, 1, 0, valueOf, []protocol.StoreBinding{{Acceptor: 3, Store: 33}})
 	ofAnotherFounding := storeOfFounding(t, 2, oldFounding+1)

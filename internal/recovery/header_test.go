@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/protocol"
 	"paxos/storage"
 	"paxos/wal"
@@ -24,7 +25,7 @@ func TestVotesBehindADamagedHeaderOrBeforeACutEndCount(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			dir := t.TempDir()
 			makeStore(t, dir, 2, 12, vote(3, 13), vote(3, 14), vote(3, 15))
-			path := wal.SegmentPath(dir+"/"+storage.LogName, 1)
+			path := wal.SegmentPath(dir+"/"+datadir.Log, 1)
 			file, err := os.ReadFile(path)
 			must(t, err)
 			must(t, os.WriteFile(path, spoil(file), 0o644))
@@ -59,7 +60,7 @@ func mustTellOfVotes(t *testing.T, dir string, votes int) {
 func TestDamageThatACheckpointPassedIsReported(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12, vote(3, 13))
-	path := wal.SegmentPath(dir+"/"+storage.LogName, 1)
+	path := wal.SegmentPath(dir+"/"+datadir.Log, 1)
 	file, err := os.ReadFile(path)
 	must(t, err)
 	file[64+9] ^= 1
@@ -86,7 +87,7 @@ func TestAStoreWithoutItsLogIsTakenAsOneWithADamagedLog(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			dir := t.TempDir()
 			makeStore(t, dir, 2, 12, vote(3, 13))
-			must(t, spoil(filepath.Join(dir, storage.LogName)))
+			must(t, spoil(filepath.Join(dir, datadir.Log)))
 			s, err := OpenStopped(dir)
 			must(t, err)
 			if above, damage, err := s.Above(); above != 0 || damage == nil || err != nil {
@@ -114,7 +115,7 @@ func TestAStoreWithoutItsLogIsTakenAsOneWithADamagedLog(t *testing.T) {
 func TestTheHeaderThatEveryStartReadsIsNotPassed(t *testing.T) {
 	dir := t.TempDir()
 	makeStore(t, dir, 2, 12, vote(3, 13))
-	path := wal.SegmentPath(dir+"/"+storage.LogName, 1)
+	path := wal.SegmentPath(dir+"/"+datadir.Log, 1)
 	file, err := os.ReadFile(path)
 	must(t, err)
 	file[3] ^= 'X'
@@ -160,7 +161,7 @@ func TestDamageOfAChunkThatTheLogHasIsNotPassed(t *testing.T) {
 		return err
 	}
 	must(t, examine())
-	path := wal.SegmentPath(filepath.Join(dir, storage.LogName), 1)
+	path := wal.SegmentPath(filepath.Join(dir, datadir.Log), 1)
 	file, err := os.ReadFile(path)
 	must(t, err)
 	file[1000] ^= 1

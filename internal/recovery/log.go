@@ -9,7 +9,6 @@ import (
 	"paxos/inspect"
 	"paxos/internal/folder/datadir"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/vfs"
 	"paxos/wal"
 )
@@ -59,7 +58,7 @@ func (s *Stopped) Log(visit func(protocol.Record)) (Log, error) {
 	if l.Damage = s.noLog(); l.Damage != nil {
 		return l, nil // nothing else can be read
 	}
-	o := wal.Options{FS: vfs.OS{}, Dir: filepath.Join(s.dir, storage.LogName), LogID: uint64(s.Identity().Store), Durable: s.LastReference, KeepFrom: s.FirstNeeded()}
+	o := wal.Options{FS: vfs.OS{}, Dir: filepath.Join(s.dir, datadir.Log), LogID: uint64(s.Identity().Store), Durable: s.LastReference, KeepFrom: s.FirstNeeded()}
 	var err error
 	l.Report, err = wal.Check(o, s.Covers(), nil)
 	if err != nil && !errors.As(err, &l.Damage) {
@@ -112,7 +111,7 @@ var errEnough = errors.New("enough")
 
 // noLog returns the damage if the store has no log. Even a new store has one.
 func (s *Stopped) noLog() *wal.CorruptError {
-	dir := filepath.Join(s.dir, storage.LogName)
+	dir := filepath.Join(s.dir, datadir.Log)
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

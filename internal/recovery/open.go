@@ -142,6 +142,6 @@ func (s *Stopped) reportVerdict(p *Plan) {
 		p.found("  it cannot be started: %v", s.verdict.Err)
 	}
 	if s.lacksIdentity() {
-		p.found("  it cannot be started: the file %q is missing", storage.IdentityName)
+		p.found("  it cannot be started: the file %q is missing", datadir.Identity)
 	}
 }

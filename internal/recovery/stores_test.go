@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
 	"paxos/protocol"
@@ -138,7 +139,7 @@ func take(t testing.TB, dir string) *Folder {
 // damage flips a bit of the first vote in a store's log. Other votes follow it.
 func damage(t testing.TB, dir string) {
 	t.Helper()
-	log := filepath.Join(dir, storage.LogName)
+	log := filepath.Join(dir, datadir.Log)
 	var at wal.Position
 	must(t, wal.Inspect(wal.Options{Dir: log}, wal.Position{}, func(f wal.Found) error {
 		if f.Kind == wal.KindRecord && f.Type == uint8(protocol.RecordVoted) && at == (wal.Position{}) {

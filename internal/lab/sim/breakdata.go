@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/storage"
 	"paxos/storage/kv"
@@ -19,8 +20,8 @@ import (
 // The faults that change stored bytes. damage.go checks what follows.
 
 const (
-	logDir       = dataDir + "/" + storage.LogName
-	databasePath = dataDir + "/" + storage.DatabaseName
+	logDir       = dataDir + "/" + datadir.Log
+	databasePath = dataDir + "/" + datadir.Database
 	copiesDir    = journalDir + "/copies"
 )
 
@@ -306,6 +307,6 @@ func (h *host) damageEntry(x databaseEntry, bad []byte) {
 		})
 	}
 	replace(x.value, bad)
-	h.addDamage(storage.DatabaseName, func() { replace(bad, x.value) })
+	h.addDamage(datadir.Database, func() { replace(bad, x.value) })
 	h.damage.fatal = !x.decided() && !h.up()
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"syscall"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
-	"paxos/storage"
 	"paxos/storage/kv"
 	"paxos/vfs"
 	"paxos/wal"
@@ -44,11 +44,11 @@ func breakRead(w *world, f *Fault, r *rand.Rand, h *host) func() {
 	switch place := r.IntN(4); {
 	case place == 0:
 		h.disk.bases.Arm(kv.Fault{Kinds: kv.OpView, N: 1 + r.IntN(8), Err: errBadValue})
-		h.addDamage(storage.DatabaseName, func() {}) // the process may replace the part
+		h.addDamage(datadir.Database, func() {}) // the process may replace the part
 		w.done(f, fmt.Sprint(h), "has an unreadable block in its database")
 		return h.readAgain
 	case place == 1 || len(frames) == 0:
-		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, storage.IdentityName))}
+		h.disk.bad = &badBlock{path: pick(r, pick(r, notePaths...), filepath.Join(logDir, wal.EndName), filepath.Join(dataDir, datadir.Identity))}
 	default:
 		at := frames[pickFrame(r, frames)].At
 		h.disk.bad = &badBlock{path: wal.SegmentPath(logDir, at.Segment), offset: at.Offset - at.Offset%vfs.BlockBytes}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"paxos/internal/folder/datadir"
-	"paxos/storage"
 	"paxos/wal"
 )
 
@@ -50,7 +49,7 @@ func (h *host) loseTransaction(*rand.Rand) string {
 	if !h.disk.db.Undo(databasePath) {
 		return ""
 	}
-	h.addDamage(storage.DatabaseName, func() {
+	h.addDamage(datadir.Database, func() {
 		if !h.damage.opened { // otherwise the database has moved on
 			h.disk = h.disk.withDatabase(good)
 		}

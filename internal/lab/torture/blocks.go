@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 	"paxos/wal"
 )
 
@@ -42,7 +42,7 @@ func usedBlocks(store string) ([][]block, error) {
 	// A segment continues with zeros, or with old frames if its file is reused.
 	ends := make(map[uint64]int64)
 	var segments []uint64
-	err := wal.Inspect(wal.Options{Dir: filepath.Join(store, storage.LogName)}, wal.Position{}, func(f wal.Found) error {
+	err := wal.Inspect(wal.Options{Dir: filepath.Join(store, datadir.Log)}, wal.Position{}, func(f wal.Found) error {
 		if f.Kind == wal.KindCommit || f.Kind == wal.KindClose {
 			ends[f.At.Segment] = f.At.Offset + f.Bytes
 			segments = slices.Compact(append(segments, f.At.Segment))
@@ -67,10 +67,10 @@ func usedBlocks(store string) ([][]block, error) {
 		return err
 	}
 	for _, segment := range segments {
-		err = errors.Join(err, add(areaLog, wal.SegmentPath(storage.LogName, segment), ends[segment]))
+		err = errors.Join(err, add(areaLog, wal.SegmentPath(datadir.Log, segment), ends[segment]))
 	}
-	err = errors.Join(err, add(areaDatabase, storage.DatabaseName, math.MaxInt64))
-	for _, folder := range []string{".", storage.LogName} {
+	err = errors.Join(err, add(areaDatabase, datadir.Database, math.MaxInt64))
+	for _, folder := range []string{".", datadir.Log} {
 		entries, dirErr := os.ReadDir(filepath.Join(store, folder))
 		err = errors.Join(err, dirErr)
 		for _, e := range entries {

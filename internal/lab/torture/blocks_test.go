@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 	"paxos/wal"
 )
 
@@ -17,7 +17,7 @@ import (
 // log. The log has a prepared segment, and the database has a block of zeros.
 func storeFiles(t *testing.T) (files map[string][]byte, end wal.Position) {
 	dir := t.TempDir()
-	log, _, err := wal.Open(wal.Options{Dir: filepath.Join(dir, storage.LogName), LogID: 1, SegmentBytes: 4 * blockBytes}, wal.Position{}, nil)
+	log, _, err := wal.Open(wal.Options{Dir: filepath.Join(dir, datadir.Log), LogID: 1, SegmentBytes: 4 * blockBytes}, wal.Position{}, nil)
 	ok(t, err)
 	defer log.Close()
 	for range 20 {
@@ -28,11 +28,11 @@ func storeFiles(t *testing.T) (files map[string][]byte, end wal.Position) {
 	}
 	ok(t, log.Prepare())
 	files = map[string][]byte{
-		storage.IdentityName: []byte("server 1\n"),
-		storage.DatabaseName: slices.Concat(bytes.Repeat([]byte("a"), blockBytes), make([]byte, blockBytes), bytes.Repeat([]byte("b"), blockBytes)),
+		datadir.Identity: []byte("server 1\n"),
+		datadir.Database: slices.Concat(bytes.Repeat([]byte("a"), blockBytes), make([]byte, blockBytes), bytes.Repeat([]byte("b"), blockBytes)),
 	}
 	for segment := range end.Segment + 1 {
-		name := wal.SegmentPath(storage.LogName, segment+1)
+		name := wal.SegmentPath(datadir.Log, segment+1)
 		files[name], err = os.ReadFile(filepath.Join(dir, name))
 		ok(t, err)
 	}
@@ -41,9 +41,9 @@ func storeFiles(t *testing.T) (files map[string][]byte, end wal.Position) {
 
 func TestDamageChangesOneUsedBlockInEveryWayAndPlace(t *testing.T) {
 	files, end := storeFiles(t)
-	last, prepared := wal.SegmentPath(storage.LogName, end.Segment), wal.SegmentPath(storage.LogName, end.Segment+1)
+	last, prepared := wal.SegmentPath(datadir.Log, end.Segment), wal.SegmentPath(datadir.Log, end.Segment+1)
 	store, all := t.TempDir(), ""
-	ok(t, os.Mkdir(filepath.Join(store, storage.LogName), 0o755))
+	ok(t, os.Mkdir(filepath.Join(store, datadir.Log), 0o755))
 	for seed := range uint64(100) {
 		for name, data := range files {
 			ok(t, os.WriteFile(filepath.Join(store, name), data, 0o644))
@@ -68,7 +68,7 @@ func TestDamageChangesOneUsedBlockInEveryWayAndPlace(t *testing.T) {
 					continue
 				}
 				changed++
-				if name == prepared || name == last && int64(at) >= end.Offset || name == storage.DatabaseName && at == blockBytes {
+				if name == prepared || name == last && int64(at) >= end.Offset || name == datadir.Database && at == blockBytes {
 					t.Errorf("%s: the block at %d of %s is not used", what, at, name)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
-	"paxos/storage"
+	"paxos/internal/folder/datadir"
 )
 
 type event = taskOf[*lifecycle]
@@ -290,7 +290,7 @@ func (l *lifecycle) mountWrongVolume(ctx context.Context, r *rand.Rand) error {
 func (l *lifecycle) damage(_ context.Context, r *rand.Rand) error {
 	h := l.drawHost(r)
 	err := l.exchange(r, h, func(store string) error {
-		part := filepath.Join(store, pick(r, storage.LogName, storage.DatabaseName, storage.IdentityName))
+		part := filepath.Join(store, pick(r, datadir.Log, datadir.Database, datadir.Identity))
 		switch info, err := os.Stat(part); {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/folder/datadir"
 	"paxos/storage"
 )
 
@@ -203,10 +204,10 @@ func (o *operator) spoilStore(r *rand.Rand, folder string) error {
 	case err != nil:
 	case more > 1:
 		what += ", and bits of the database are flipped"
-		err = flipBits(r, filepath.Join(folder, storage.DatabaseName))
+		err = flipBits(r, filepath.Join(folder, datadir.Database))
 	case more == 1:
 		what += ", and the log is deleted"
-		err = removeFrom(filepath.Join(folder, storage.LogName), "")
+		err = removeFrom(filepath.Join(folder, datadir.Log), "")
 	}
 	o.log.Printf("in %s: %s", folder, what)
 	return err

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"paxos/internal/base/ctxtime"
+	"paxos/internal/folder/datadir"
 	"paxos/server/listclient"
-	"paxos/storage"
 )
 
 const (
@@ -52,7 +52,7 @@ func (o *operator) loseDisk(ctx context.Context, r *rand.Rand) error {
 func (o *operator) loseFile(ctx context.Context, r *rand.Rand) error {
 	m := o.drawVictim(ctx, r)
 	m.lost = true
-	part := pick(r, storage.LogName, storage.LogName, storage.DatabaseName, storage.IdentityName)
+	part := pick(r, datadir.Log, datadir.Log, datadir.Database, datadir.Identity)
 	o.log.Printf("delete %s of %s", part, m.name)
 	var flags []string
 	if m.firstPeers != nil {

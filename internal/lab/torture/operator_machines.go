@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/process"
 	"paxos/protocol"
-	"paxos/storage"
 	"paxos/vfs"
 )
 
@@ -224,7 +224,7 @@ func removeFrom(dir, prefix string) error {
 func copyStopped(to, from string) error {
 	// A killed process leaves its socket behind, and CopyFS cannot copy sockets.
 	err := fs.WalkDir(os.DirFS(from), ".", func(path string, e fs.DirEntry, err error) error {
-		if err == nil && e.Name() == storage.SocketName {
+		if err == nil && e.Name() == datadir.Socket {
 			return os.Remove(filepath.Join(from, path))
 		}
 		return err

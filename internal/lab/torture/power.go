@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/process"
-	"paxos/storage"
 )
 
 // PowerCuts counts the cuts in a run with the nemesis power. A cut of several members at once counts as one.
@@ -118,7 +118,7 @@ func losePower(ctx context.Context, w *world, r *rand.Rand) (string, func() erro
 // checkStoreRemains fails the run if a member's next start would get --init, which would hide the loss of its store.
 func (w *world) checkStoreRemains(i int) error {
 	m := w.fleet.members[i]
-	if _, err := os.Stat(filepath.Join(m.spec.Store, storage.IdentityName)); err != nil && m.spec.Init != nil {
+	if _, err := os.Stat(filepath.Join(m.spec.Store, datadir.Identity)); err != nil && m.spec.Init != nil {
 		return &checked{checkProcesses, fmt.Errorf("%s has lost its store in a power cut: %w", m.name, err)}
 	}
 	return nil

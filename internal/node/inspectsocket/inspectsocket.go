@@ -47,7 +47,7 @@ const (
 // Open listens in the data folder dir. If it cannot, it logs a warning and returns nil: the
 // process runs without the socket. awaitApplied returns the applied instance, and may wait until the store has it.
 func Open(dir string, store *storage.Store, log hclog.Logger, awaitApplied func() protocol.Instance) *Server {
-	s := &Server{store: store, path: filepath.Join(dir, storage.SocketName), log: log, awaitApplied: awaitApplied, clients: map[net.Conn]bool{}}
+	s := &Server{store: store, path: filepath.Join(dir, datadir.Socket), log: log, awaitApplied: awaitApplied, clients: map[net.Conn]bool{}}
 	if err := s.listen(dir); err != nil {
 		log.Warn("the running process cannot be inspected", "socket", s.path, "error", err)
 		return nil
@@ -59,7 +59,7 @@ func Open(dir string, store *storage.Store, log hclog.Logger, awaitApplied func(
 // listen creates the socket under another name, and renames it when only
 // its owner can use it. A socket left by a killed process is replaced.
 func (s *Server) listen(dir string) error {
-	const draft = storage.SocketName + ".new"
+	const draft = datadir.Socket + ".new"
 	if err := os.Remove(filepath.Join(dir, draft)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/core/section"
+	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/list"
@@ -49,7 +50,7 @@ func newStore(t *testing.T) *testStore {
 }
 
 func (s *testStore) damage(b kv.Bucket, key []byte) {
-	s.db.Damage("/s/"+storage.DatabaseName, b, key, func(value []byte) []byte { value[0] ^= 1; return value })
+	s.db.Damage("/s/"+datadir.Database, b, key, func(value []byte) []byte { value[0] ^= 1; return value })
 }
 
 // scrubber returns a scrubber for which each step takes the given time.
@@ -113,7 +114,7 @@ type evictions struct {
 }
 
 func (e *evictions) Evict(path string) {
-	if path == "/s/"+storage.DatabaseName {
+	if path == "/s/"+datadir.Database {
 		e.count++
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/size"
-	"paxos/storage"
 )
 
 // The token changes while a server waits for its founding, serves, or waits for a rebuild.
@@ -48,7 +48,7 @@ func TestARevokedTokenIsRefusedInEveryPhaseOfAServer(t *testing.T) {
 					for _, other := range pods {
 						other.stop()
 					}
-					if lost := []string{"nothing", ".", storage.DatabaseName}[r.IntN(3)]; lost != "nothing" {
+					if lost := []string{"nothing", ".", datadir.Database}[r.IntN(3)]; lost != "nothing" {
 						ok(t, os.RemoveAll(filepath.Join(p.dir, lost)))
 					}
 				}

@@ -314,7 +314,7 @@ func TestAStoreWithoutItsIdentityIsNotNew(t *testing.T) {
 		startAll(pods)
 		wantMembers(pods, 1, 2, 3)
 		pods[2].stop()
-		ok(t, os.Remove(filepath.Join(pods[2].dir, storage.IdentityName)))
+		ok(t, os.Remove(filepath.Join(pods[2].dir, datadir.Identity)))
 		pods[2].start()
 		wantMembers(pods, 1, 2, 4)
 	})
