@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"paxos/internal/apply"
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/notes"
+	"paxos/internal/sys/system"
 )
 
 // The time of a command is that of the latest time note before it (package notes). A node with a
@@ -43,7 +43,7 @@ func (e *Engine) hasNotes() bool { return notes.Enabled(e.node.View().Front()) }
 func (e *Engine) startClock(ctx context.Context) {
 	for failures := 0; ; failures++ {
 		err := e.awaitClock(ctx)
-		if err == nil || errors.Is(err, ErrRemoved) || ctxtime.Sleep(ctx, rtt.BackOff(firstRetry, longestRetry, failures)) != nil {
+		if err == nil || errors.Is(err, ErrRemoved) || system.Sleep(ctx, rtt.BackOff(firstRetry, longestRetry, failures)) != nil {
 			return
 		}
 	}

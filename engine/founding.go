@@ -7,8 +7,8 @@ import (
 	"net"
 	"net/http"
 
+	"paxos/internal/core/control"
 	"paxos/internal/core/meeting"
-	"paxos/internal/core/version"
 	"paxos/internal/discovery"
 	"paxos/protocol"
 )
@@ -28,7 +28,7 @@ func (e *Engine) authorizePeer(r *http.Request) error {
 		return err
 	}
 	if lacksCard(r) {
-		return errors.New("a node of release 0.3 or earlier cannot take part in this cluster: " + version.Remedy)
+		return errors.New("a node of release 0.3 or earlier cannot take part in this cluster: " + control.VersionRemedy)
 	}
 	return e.members.Admit(r)
 }
@@ -78,7 +78,7 @@ func (h *Host) authorizePeer(r *http.Request) error {
 		return err
 	}
 	if lacksCard(r) {
-		return errors.New("a host of release 0.4 or earlier cannot take part in these groups: " + version.Remedy)
+		return errors.New("a host of release 0.4 or earlier cannot take part in these groups: " + control.VersionRemedy)
 	}
 	var cards []meeting.Card
 	_ = json.Unmarshal([]byte(r.Header.Get(groupsHeader)), &cards) // a node without a Host sends none

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
+	"paxos/internal/sys/system"
 )
 
 // errNoMachine is returned by calls that only a node with a Machine has.
@@ -47,7 +47,7 @@ const (
 func (e *Engine) voidAbandoned(ctx context.Context) {
 	for round := 1; ; round++ {
 		before := e.reader.IncompleteEnd()
-		if ctxtime.Sleep(ctx, abandonedAfter) != nil {
+		if system.Sleep(ctx, abandonedAfter) != nil {
 			return
 		}
 		// The rest of a command may be decided, and not applied yet. Or the wait is for a slow snapshot.

@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/large"
 	"paxos/internal/node"
+	"paxos/internal/sys/system"
 )
 
 // A command of more than MaxCommand bytes consists of several entries of the list. The sender stores
@@ -131,7 +131,7 @@ func (e *Engine) storeBatch(ctx context.Context, kind dataKind, batch []byte) ([
 		if !errors.Is(err, ErrBusy) {
 			return placed, err
 		}
-		if err := ctxtime.Sleep(ctx, busyPause); err != nil {
+		if err := system.Sleep(ctx, busyPause); err != nil {
 			return nil, err
 		}
 	}
@@ -147,7 +147,7 @@ func (s *sender) letComplete(ctx context.Context, overlap func() uint64) error {
 			s.waived.Store(overlap())
 			return nil
 		}
-		if err := ctxtime.Sleep(ctx, completePoll); err != nil {
+		if err := system.Sleep(ctx, completePoll); err != nil {
 			return err
 		}
 	}

@@ -15,11 +15,11 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // issue returns a certificate for 127.0.0.1.
-func issue(a *certs.Authority, name string, template x509.Certificate) []tls.Certificate {
+func issue(a *needs.Authority, name string, template x509.Certificate) []tls.Certificate {
 	template.IPAddresses = []net.IP{net.IPv4(127, 0, 0, 1)}
 	leaf, key := a.Sign(name, &template)
 	return []tls.Certificate{{Certificate: [][]byte{leaf.Raw}, PrivateKey: key}}
@@ -75,8 +75,8 @@ func (r peerRoute) admits(t *testing.T, client *http.Transport, url string) bool
 
 func TestEachPeerRouteAdmitsOnlyNodes(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		nodes := certs.NewAuthority(t, "nodes")
-		users := certs.NewAuthority(t, "users")
+		nodes := needs.NewAuthority(t, "nodes")
+		users := needs.NewAuthority(t, "users")
 		both := nodes.Pool()
 		both.AddCert(users.Cert)
 		own := issue(nodes, "node", x509.Certificate{})
@@ -91,7 +91,7 @@ func TestEachPeerRouteAdmitsOnlyNodes(t *testing.T) {
 			"none":                       nil,
 			"user":                       issue(users, "user", x509.Certificate{}),
 			"user, then a node's":        padded,
-			"authority of the same name": issue(certs.NewAuthority(t, "nodes"), "node", x509.Certificate{}),
+			"authority of the same name": issue(needs.NewAuthority(t, "nodes"), "node", x509.Certificate{}),
 			"expired":                    issue(nodes, "node", x509.Certificate{NotAfter: time.Now().Add(-time.Minute)}),
 			"only for servers":           issue(nodes, "node", x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}),
 		}
@@ -172,7 +172,7 @@ func TestEachPeerRouteAdmitsOnlyNodes(t *testing.T) {
 
 func TestTheLatestConfigurationAppliesToAMountedHandler(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		authority := certs.NewAuthority(t, "nodes")
+		authority := needs.NewAuthority(t, "nodes")
 		own := issue(authority, "node", x509.Certificate{})
 		var latest atomic.Pointer[tls.Config]
 		const alias = "node.test"
@@ -192,7 +192,7 @@ func TestTheLatestConfigurationAppliesToAMountedHandler(t *testing.T) {
 		for name, config := range map[string]*tls.Config{
 			"valid":                 {ClientCAs: authority.Pool()},
 			"an error":              nil,
-			"a new authority":       {ClientCAs: certs.NewAuthority(t, "new").Pool()},
+			"a new authority":       {ClientCAs: needs.NewAuthority(t, "new").Pool()},
 			"Time":                  {ClientCAs: authority.Pool(), Time: func() time.Time { return time.Now().AddDate(1, 0, 0) }},
 			"VerifyConnection":      {ClientCAs: authority.Pool(), VerifyConnection: func(tls.ConnectionState) error { return errBroken }},
 			"VerifyPeerCertificate": {ClientCAs: authority.Pool(), VerifyPeerCertificate: func([][]byte, [][]*x509.Certificate) error { return errBroken }},
@@ -207,7 +207,7 @@ func TestTheLatestConfigurationAppliesToAMountedHandler(t *testing.T) {
 
 func TestOneTLSConfigurationServesTheProgramAndTheEngine(t *testing.T) {
 	simulate(t, func(t *testing.T) {
-		authority := certs.NewAuthority(t, "nodes")
+		authority := needs.NewAuthority(t, "nodes")
 		nodes := newNodes(t, 3)
 		served := []string{"h2", "http/1.1"} // as a running server leaves them
 		for i, n := range nodes {

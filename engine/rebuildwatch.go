@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 )
 
@@ -28,7 +28,7 @@ func (r *rebuilder) watch(ctx context.Context) {
 	marked := r.verdict().State == datadir.Failed
 	copying := r.rebuilt() || rebuilds.HasSpares(r.options.Dir)
 	defer r.claim.Release()
-	for rest := watchEvery; ctxtime.Sleep(ctx, rest) == nil; {
+	for rest := watchEvery; system.Sleep(ctx, rest) == nil; {
 		began := time.Now()
 		least := watchEvery
 		st, err := e.node.StatusContext(ctx)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/testbed"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 // namedAddresses returns addresses with a host name.
@@ -77,7 +77,7 @@ func TestDiallingBackKeepsTheChecksOfAName(t *testing.T) {
 			network := testbed.NetworkOf(t)
 			network.Misdirect(names[0], names[1], "")
 			nodes := nodesAt(t, names)
-			ca := certs.NewAuthority(t, "ca")
+			ca := needs.NewAuthority(t, "ca")
 			for i, template := range []x509.Certificate{named, c.cert, named} {
 				cert, key := ca.Sign("node", &template)
 				nodes[i].options.ServeTLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{cert.Raw}, PrivateKey: key}}}

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/discovery"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 )
 
@@ -81,7 +81,7 @@ func (s *starter) step(ctx context.Context, state startState) (startState, error
 	case opening:
 		return s.beginRound(ctx)
 	case rereading:
-		if ctxtime.Sleep(ctx, rebuildPause) == nil {
+		if system.Sleep(ctx, rebuildPause) == nil {
 			return opening, nil
 		}
 		return finished, fmt.Errorf("%w; not rebuilt: the block may still become readable: %w", datadir.Automatic.Err(s.cause), context.Cause(ctx))
@@ -98,7 +98,7 @@ func (s *starter) step(ctx context.Context, state startState) (startState, error
 	case waiting:
 		s.remind(ctx, s.cause, s.obstacle)
 		// A round may make a peer read its whole store, so the pause is at least as long as the round.
-		if ctxtime.Sleep(ctx, max(rebuildPause, time.Since(s.began))) == nil {
+		if system.Sleep(ctx, max(rebuildPause, time.Since(s.began))) == nil {
 			return opening, nil
 		}
 		return finished, fmt.Errorf("%w; not rebuilt: %w: %w", datadir.Automatic.Err(s.cause), s.obstacle, context.Cause(ctx))
@@ -239,7 +239,7 @@ func (s *starter) open(ctx context.Context) error {
 			return s.rescue().RepairHead(briefly, head)
 		})
 		switch {
-		case err != nil && readAgain && ctxtime.Sleep(ctx, rebuildPause) == nil:
+		case err != nil && readAgain && system.Sleep(ctx, rebuildPause) == nil:
 			continue
 		case err != nil:
 			return fmt.Errorf("%w; not repaired from a peer: %w", damage, err)

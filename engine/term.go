@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/notes"
+	"paxos/internal/sys/system"
 )
 
 // A term is the part of the list from one claim to the next (package notes). Only the list decides
@@ -132,7 +132,7 @@ func (e *Engine) endEarlierTerm(ctx context.Context, changes uint64) {
 		if err == nil {
 			return
 		}
-		if ctxtime.Sleep(ctx, e.options.Timing.ElectionMin) != nil {
+		if system.Sleep(ctx, e.options.Timing.ElectionMin) != nil {
 			return
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"io/fs"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -41,7 +41,7 @@ func (f *Folder) Follow(ctx context.Context, from wal.Position, visit func(*LogE
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, ErrChanged) {
 			return err
 		}
-		if ctxtime.Sleep(ctx, followEvery) != nil {
+		if system.Sleep(ctx, followEvery) != nil {
 			return nil
 		}
 	}

@@ -1,7 +1,7 @@
 package learner
 
 import (
-	"paxos/internal/base/ring"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 )
 
@@ -11,7 +11,7 @@ import (
 // otherwise available only from the log, so they stay until the cache is twice as large.
 // After that, peers must wait for the next checkpoint.
 type cache struct {
-	values  ring.Ring[protocol.Value]
+	values  scratch.Ring[protocol.Value]
 	first   protocol.Instance // the oldest one cached
 	next    protocol.Instance // one past the newest
 	durable protocol.Instance // checkpointed up to here

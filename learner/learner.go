@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"paxos/internal/base/ring"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 )
 
@@ -23,7 +23,7 @@ type Learner struct {
 	horizon        protocol.Instance   // the voters are known up to here
 
 	next        protocol.Instance   // the first undelivered instance
-	open        ring.Ring[slot]     // next and the instances above it
+	open        scratch.Ring[slot]  // next and the instances above it
 	top         protocol.Instance   // the highest instance in open that was accessed
 	heldBytes   int                 // bytes of the undelivered values in open
 	marked      protocol.CommitMark // the last CommitMark, as far as it was processed
@@ -65,7 +65,7 @@ func New(cfg Config, applied protocol.Instance, bindings []protocol.StoreBinding
 	l := &Learner{
 		cfg: cfg, rand: rand.New(rand.NewPCG(cfg.Seed, 0)),
 		members: protocol.Unchanging(cfg.Quorum), applied: applied, horizon: math.MaxUint64,
-		next: applied + 1, watermark: applied, open: ring.Ring[slot]{Slots: make([]slot, minSlots)},
+		next: applied + 1, watermark: applied, open: scratch.Ring[slot]{Slots: make([]slot, minSlots)},
 		recent: newCache(cfg.CacheBytes, applied), bindings: cfg.Pins.With(bindings),
 	}
 	l.repair.start(l)

@@ -3,8 +3,8 @@ package proposer
 import (
 	"time"
 
-	"paxos/internal/base/ring"
 	"paxos/internal/base/rtt"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 )
 
@@ -56,7 +56,7 @@ type leadership struct {
 	quorum  protocol.Tally // acceptors that promised the ballot
 	votes   votes          // recovered, not yet proposed
 
-	slots      ring.Ring[slot]
+	slots      scratch.Ring[slot]
 	markFirst  protocol.Instance // markFirst to first-1 were chosen in this ballot
 	first      protocol.Instance // the lowest instance that is not settled
 	next       protocol.Instance // the lowest instance that is not proposed

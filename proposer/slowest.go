@@ -3,7 +3,7 @@ package proposer
 import (
 	"time"
 
-	"paxos/internal/base/ring"
+	"paxos/internal/base/scratch"
 	"paxos/protocol"
 )
 
@@ -15,8 +15,8 @@ import (
 // it can receive at once, and closes when it is behind by all of that. If the acceptor does not
 // catch up within slowAcceptorTimeout, the leader does not wait for it until it has: a majority is enough.
 type slowest struct {
-	sent   uint64            // bytes of all Accepts in this ballot
-	before ring.Ring[uint64] // bytes of the Accepts before instance i
+	sent   uint64               // bytes of all Accepts in this ballot
+	before scratch.Ring[uint64] // bytes of the Accepts before instance i
 }
 
 // slowAcceptorTimeout is how long an acceptor that is far behind may slow the leader.

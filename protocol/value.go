@@ -226,7 +226,7 @@ func skipAlike(block []byte, n int) (at, skipped int) {
 type Value []byte
 
 // The kinds of items in a value. A new kind may be proposed only when all members know it (package
-// internal/core/version). A process stops at a kind that it does not know.
+// internal/core/control). A process stops at a kind that it does not know.
 const (
 	kindRun    = 1
 	kindOpen   = 2

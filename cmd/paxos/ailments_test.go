@@ -18,7 +18,7 @@ import (
 	"paxos/internal/core/health"
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/testbed"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 )
 
@@ -31,14 +31,14 @@ func TestAilments(t *testing.T) {
 type ailingServers struct {
 	t      *testing.T
 	hosts  []*ailment.Host
-	ca     *certs.Authority
+	ca     *needs.Authority
 	client http.Client
 }
 
 func newAilingServers(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
 	t.Chdir(t.TempDir()) // commands dial in the network of the working folder
 	nextYear := time.Now().AddDate(1, 0, 0)
-	c := &ailingServers{t: t, hosts: hosts, ca: certs.NewAuthorityUntil(t, "ca", nextYear)}
+	c := &ailingServers{t: t, hosts: hosts, ca: needs.NewAuthorityUntil(t, "ca", nextYear)}
 	// Like the probes of Kubernetes, it accepts any certificate.
 	c.client.Transport = &http.Transport{DialContext: testbed.NetworkOf(t).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	t.Cleanup(c.client.CloseIdleConnections)

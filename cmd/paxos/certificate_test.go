@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {
 	t.Parallel()
-	ca, other := certs.NewAuthority(t, "ca"), certs.NewAuthority(t, "other")
+	ca, other := needs.NewAuthority(t, "ca"), needs.NewAuthority(t, "other")
 	cert, key := ca.Issue("server")
 	s := serve(t, servers.Options{Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
 	now := time.Now().Truncate(time.Second)
 	scraper := &scraper{t: t, client: *s.Client(), check: s.Check} // it trusts only a valid certificate
 	// reload installs a changed certificate, and returns the line that the server logs about it.
-	reload := func(signer *certs.Authority, change func(*x509.Certificate)) (line string) {
+	reload := func(signer *needs.Authority, change func(*x509.Certificate)) (line string) {
 		c := &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(30 * time.Minute)}
 		change(c)
 		signer.Sign("next", c)
@@ -83,7 +83,7 @@ var reloadLine = regexp.MustCompile(`.*reload.*\n`)
 
 func TestAnExpiredCertificateIsLoggedAndExplainedButCausesNoRestart(t *testing.T) {
 	t.Parallel()
-	ca := certs.NewAuthority(t, "ca")
+	ca := needs.NewAuthority(t, "ca")
 	ca.Sign("n1", &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().Add(-time.Minute)})
 	address := freeAddress(t)
 	file := ca.Path("servers")

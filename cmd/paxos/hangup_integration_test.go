@@ -13,7 +13,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/terminal"
 )
@@ -59,7 +58,7 @@ func TestAServerOutlivesItsTerminal(t *testing.T) {
 }
 
 func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
-	before, after := certs.NewAuthority(t, "ca"), certs.NewAuthority(t, "ca")
+	before, after := needs.NewAuthority(t, "ca"), needs.NewAuthority(t, "ca")
 	cert, key := before.Issue("server")
 	after.Issue("server")
 	token := tokenFile(t, "first")

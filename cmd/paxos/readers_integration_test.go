@@ -15,7 +15,6 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
@@ -87,7 +86,7 @@ func TestEveryReaderShowsThreeValues(t *testing.T) {
 }
 
 func startFeatures(t *testing.T) *features {
-	ca, token := certs.NewAuthority(t, "ca"), tokenFile(t, "secret")
+	ca, token := needs.NewAuthority(t, "ca"), tokenFile(t, "secret")
 	cert, key := ca.Issue("server")
 	trust := &tls.Config{RootCAs: ca.Pool()}
 	f := &features{keys: []string{"--tls-ca", ca.Path("ca.pem"), "--token-file", token}}

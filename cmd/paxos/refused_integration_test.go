@@ -12,7 +12,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/core/control"
-	versions "paxos/internal/core/version"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
@@ -45,7 +44,7 @@ func (s serving) awaitList(server int, want string) {
 }
 
 func hasRemedy(t *testing.T, log string) bool {
-	return strings.Contains(readFile(t, log), versions.Remedy)
+	return strings.Contains(readFile(t, log), control.VersionRemedy)
 }
 
 func TestAServerOfRelease03IsRefusedUntilItIsUpgraded(t *testing.T) {
@@ -130,12 +129,12 @@ func TestRolesOfRelease03AreRefusedUntilTheyAreUpgraded(t *testing.T) {
 }
 
 // savedVersions returns the versions that the file features of a store remembers.
-func savedVersions(dir string) []versions.Number {
+func savedVersions(dir string) []control.Version {
 	saved, err := os.ReadFile(filepath.Join(dir, datadir.Features))
 	if err != nil { // it is written in the background
 		return nil
 	}
-	var all []versions.Number
+	var all []control.Version
 	for _, r := range control.DecodeReports(saved[8 : len(saved)-4]) { // between the store's id and the checksum
 		all = append(all, r.Runs)
 	}
@@ -162,7 +161,7 @@ func TestAClusterOfARefusedReleaseStartsAfterAllMembersHaveStopped(t *testing.T)
 					s.startWith(i, release)
 				}
 				for i := 1; i <= 2; i++ {
-					s.until("the versions to be saved", func() bool { return slices.Equal(savedVersions(s.DataDir(i)), []versions.Number{1, 2, 2}) })
+					s.until("the versions to be saved", func() bool { return slices.Equal(savedVersions(s.DataDir(i)), []control.Version{1, 2, 2}) })
 				}
 			}
 			for i := 1; i <= 3; i++ {

@@ -19,7 +19,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 )
@@ -32,7 +31,7 @@ func (s serving) behindNginx() string {
 }
 
 func TestTheManualsNginxPassesTheLargestBatch(t *testing.T) {
-	ca := certs.NewAuthority(t, "ca")
+	ca := needs.NewAuthority(t, "ca")
 	cert, key := ca.Issue("server")
 	s := serve(t, servers.Options{Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
 	url := s.behindNginx() + "/v1/values?lenient=true"
@@ -151,7 +150,7 @@ func (l *plainLoad) start(t *testing.T, urls ...string) (stop func()) {
 
 func TestRestartsAndRotationsFailNoRequest(t *testing.T) {
 	t.Parallel()
-	before, after := certs.NewAuthority(t, "ca"), certs.NewAuthority(t, "next")
+	before, after := needs.NewAuthority(t, "ca"), needs.NewAuthority(t, "next")
 	cert, key := before.Issue("server")
 	nextCert, nextKey := after.Issue("server")
 	tokens, authorities := tokenFile(t, "old"), before.Path("ca.pem")

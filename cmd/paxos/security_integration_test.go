@@ -14,7 +14,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func tokenFile(t *testing.T, token string) string {
@@ -25,7 +25,7 @@ func tokenFile(t *testing.T, token string) string {
 }
 
 func TestWithTLSAndATokenNobodyElseIsServed(t *testing.T) {
-	ours, theirs := certs.NewAuthority(t, "ours"), certs.NewAuthority(t, "theirs")
+	ours, theirs := needs.NewAuthority(t, "ours"), needs.NewAuthority(t, "theirs")
 	cert, key := ours.Issue("server")
 	token := tokenFile(t, "secret")
 	s := serve(t, servers.Options{
@@ -73,9 +73,9 @@ func TestWithPublicReadsOnlyChangesNeedTheToken(t *testing.T) {
 }
 
 // peersOnly checks which clients are accepted at the endpoint for peers.
-func (s serving) peersOnly(ours, theirs *certs.Authority) {
+func (s serving) peersOnly(ours, theirs *needs.Authority) {
 	s.t.Helper()
-	peer := func(name string, a *certs.Authority) (int, error) {
+	peer := func(name string, a *needs.Authority) (int, error) {
 		config := &tls.Config{RootCAs: ours.Pool()}
 		if a != nil {
 			cert, key := a.Issue("peer")
@@ -104,9 +104,9 @@ func (s serving) peersOnly(ours, theirs *certs.Authority) {
 }
 
 func TestAServerWithAStrangeCertificateDoesNotTakePart(t *testing.T) {
-	ours, theirs := certs.NewAuthority(t, "ours"), certs.NewAuthority(t, "theirs")
+	ours, theirs := needs.NewAuthority(t, "ours"), needs.NewAuthority(t, "theirs")
 	cert, key := ours.Issue("server")
-	secured := func(cert, key string, a *certs.Authority) []string {
+	secured := func(cert, key string, a *needs.Authority) []string {
 		return []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", a.Path(a.Cert.Subject.CommonName + ".pem")}
 	}
 	s := serve(t, servers.Options{Args: secured(cert, key, ours), TLS: &tls.Config{RootCAs: ours.Pool()}})

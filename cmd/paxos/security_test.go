@@ -12,11 +12,11 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestAServerDoesNotTalkToAPeerWithAStrangeCertificate(t *testing.T) {
-	ours, theirs := certs.NewAuthority(t, "ours"), certs.NewAuthority(t, "theirs")
+	ours, theirs := needs.NewAuthority(t, "ours"), needs.NewAuthority(t, "theirs")
 	cert, key := ours.Issue("server")
 	c, err := servers.New(servers.Options{
 		Dir: t.TempDir(), Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ours.Path("ours.pem")},
@@ -132,7 +132,7 @@ func TestStartServersTakesATokenFromItsVariable(t *testing.T) {
 
 func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
 	t.Parallel()
-	ca := certs.NewAuthority(t, "ca")
+	ca := needs.NewAuthority(t, "ca")
 	cert, key := ca.Issue("server")
 	writeFile(t, ca.Path("token"), "right")
 	s := serve(t, servers.Options{

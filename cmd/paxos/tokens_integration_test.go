@@ -13,7 +13,6 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
-	"paxos/internal/lab/testutil/certs"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 )
@@ -137,7 +136,7 @@ func TestAnAdminTokenIsAddedOneServerAtATime(t *testing.T) {
 }
 
 func TestAPeerAuthorityIsAddedOneServerAtATime(t *testing.T) {
-	ca := certs.NewAuthority(t, "ca")
+	ca := needs.NewAuthority(t, "ca")
 	cert, key := ca.Issue("server")
 	o := servers.Options{Args: []string{"--tls-cert", cert, "--tls-key", key}, TLS: &tls.Config{RootCAs: ca.Pool()}}
 	c := newTokenCluster(t, o, "clients\n", "SSL_CERT_FILE="+ca.Path("ca.pem")) // without --peer-ca, servers trust the system's authorities

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/notes"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/node"
+	"paxos/internal/sys/system"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -42,7 +42,7 @@ func (r *Reader) checkApplied(ctx context.Context, server Server) error {
 		case ctx.Err() != nil || errors.Is(err, node.ErrStopped):
 			return node.ErrStopped
 		case err != nil:
-			_ = ctxtime.Sleep(ctx, retryBarrier)
+			_ = system.Sleep(ctx, retryBarrier)
 		}
 	}
 	// This must precede any change of the machine, which may reach a refused position.

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/node"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 	"paxos/internal/transport/stream"
 	"paxos/storage"
 )
@@ -69,7 +69,7 @@ func (t *Tracker) WatchAddress(ctx context.Context) {
 			}
 			return
 		}
-		if ctxtime.Sleep(ctx, t.finder.patience.SeekEvery) != nil {
+		if system.Sleep(ctx, t.finder.patience.SeekEvery) != nil {
 			return
 		}
 	}

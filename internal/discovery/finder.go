@@ -17,10 +17,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/node"
 	"paxos/internal/sys/httpx"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 )
 
@@ -115,7 +115,7 @@ func (s *finder) awaitMembership(ctx context.Context, o Options) (m membership, 
 		if (o.Patient || errors.Is(err, httpx.ErrPeerToken)) && ctx.Err() == nil {
 			report.log(s.log, s.identity.Self, err)
 		}
-		if err := ctxtime.Sleep(ctx, s.patience.JoinEvery); err != nil {
+		if err := system.Sleep(ctx, s.patience.JoinEvery); err != nil {
 			return m, err
 		}
 	}

@@ -15,13 +15,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/node"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx"
+	"paxos/internal/sys/system"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -150,7 +150,7 @@ func (f *Founder) Await(ctx context.Context) (join string, err error) {
 			remindAt = time.Now().Add(waitReportEvery)
 			f.options.Log.Warn("this server has no store, and waits for its peers", "dir", f.options.Dir, "reason", f.Waits())
 		}
-		if err := ctxtime.Sleep(ctx, f.finder.patience.JoinEvery); err != nil {
+		if err := system.Sleep(ctx, f.finder.patience.JoinEvery); err != nil {
 			return "", err
 		}
 	}

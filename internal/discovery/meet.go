@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"paxos/acceptor"
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/node"
 	"paxos/internal/node/meter"
+	"paxos/internal/sys/system"
 	"paxos/internal/transport/shared"
 	"paxos/internal/transport/stream"
 	"paxos/storage"
@@ -156,7 +156,7 @@ func (t *Tracker) greetAtStart(ctx context.Context, address string) {
 		case t.identity.memberAt(address) != 0, !slices.Contains(t.finder.known, address):
 			return
 		}
-		if ctxtime.Sleep(ctx, pause) != nil {
+		if system.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

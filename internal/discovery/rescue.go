@@ -13,13 +13,13 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/stats"
+	"paxos/internal/core/control"
 	"paxos/internal/core/meeting"
-	"paxos/internal/core/version"
 	"paxos/internal/node"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx"
+	"paxos/internal/sys/system"
 	"paxos/list"
 	"paxos/protocol"
 	"paxos/storage"
@@ -228,7 +228,7 @@ func (r *Rescue) CheckMember(s *Source) error {
 		return Refuse("the store is that of member %s, which has another address: name the right folder", r.old.ID)
 	case (self.Kind == protocol.KindWitness) != r.options.Witness:
 		return Refuse("member %s was added %s: start it that way", self.ID, startOf(self.Kind))
-	case s.Version > int(version.Latest): // a store of a later format can look damaged
+	case s.Version > int(control.LatestVersion): // a store of a later format can look damaged
 		return Refuse("the cluster has version %d: upgrade this node", s.Version)
 	case self.Voter && len(voters) < 3: // the change would fail, but only after the peer has read its whole copy
 		return errors.New("the other voters are no majority without this one")
@@ -249,7 +249,7 @@ func (r *Rescue) RepairHead(ctx context.Context, head []byte) error {
 		if err := r.fetchTail(ctx, head); err == nil || IsRefusal(err) || time.Now().After(end) {
 			return err
 		}
-		if err := ctxtime.Sleep(ctx, r.finder.patience.JoinEvery); err != nil {
+		if err := system.Sleep(ctx, r.finder.patience.JoinEvery); err != nil {
 			return err
 		}
 	}
@@ -304,7 +304,7 @@ func (r *Rescue) ask(ctx context.Context, s *Source, request helpRequest, read f
 			err = refusal{err}
 		}
 	case response.Header.Get(helpHeader) == "": // it has answered with the members
-		err = Refuse("it runs release 0.3 or earlier: %s", version.Remedy)
+		err = Refuse("it runs release 0.3 or earlier: %s", control.VersionRemedy)
 	default:
 		err = read(response.Body)
 	}

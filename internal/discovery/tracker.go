@@ -13,10 +13,10 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/core/meeting"
 	"paxos/internal/core/notes"
 	"paxos/internal/node"
+	"paxos/internal/sys/system"
 	"paxos/internal/transport/shared"
 	"paxos/internal/transport/stream"
 	"paxos/protocol"
@@ -78,7 +78,7 @@ func (t *Tracker) Run(ctx context.Context) {
 		if !recorded { // the other nodes need its announcement
 			every = t.finder.patience.JoinEvery
 		}
-		if ctxtime.Sleep(ctx, every) != nil {
+		if system.Sleep(ctx, every) != nil {
 			return
 		}
 		t.switchAddresses()

@@ -65,7 +65,7 @@
 // background to find such parts (upkeep.go). An acceptor whose log was damaged
 // recovers before it sends promises again (rule 14). Messages from stores that
 // contradict the bindings do not reach the list (rule 10). [Integrity] reports all this.
-// A process ends if its store is an older copy (package rollback), or its files are deleted (upkeep.go).
+// A process ends if its store is an older copy (package gate), or its files are deleted (upkeep.go).
 //
 // # A bounded list
 //

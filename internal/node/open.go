@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"paxos/acceptor"
+	"paxos/internal/core/control"
 	"paxos/internal/core/fetch"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/format"
 	"paxos/internal/node/compare"
@@ -15,10 +15,10 @@ import (
 	"paxos/internal/node/features"
 	"paxos/internal/node/founding"
 	"paxos/internal/node/frontend"
+	"paxos/internal/node/gate"
 	"paxos/internal/node/links"
 	"paxos/internal/node/machine"
 	"paxos/internal/node/repair"
-	"paxos/internal/node/rollback"
 	"paxos/internal/sys/system"
 	"paxos/internal/transport"
 	"paxos/learner"
@@ -88,15 +88,15 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 	seed := o.environment.random()
 	p.Learner = learner.New(c.learnerConfig(self, p.Pins, seed), restored.Applied, nil)
 	if o.Self.Role != protocol.RoleLearner {
-		p.Features = features.NewTable(o.Self, version.Report{Runs: version.Latest, Machine: o.Images}, p.List, c.store.Notes.Features())
-		p.Sightings = rollback.NewSightings(o.Self, p.Pins, c.store.Notes.Sightings())
+		p.Features = features.NewTable(o.Self, control.VersionReport{Runs: control.LatestVersion, Machine: o.Images}, p.List, c.store.Notes.Features())
+		p.Sightings = gate.NewSightings(o.Self, p.Pins, c.store.Notes.Sightings())
 	}
 	if o.Self.Role.Votes() {
 		p.Acceptor, err = acceptor.New(c.acceptorConfig(self, p.Pins), restored.Acceptor())
 		if err != nil {
 			return nil, err
 		}
-		p.Progress = rollback.NewOwn(c.progressConfig(self, &p, seed))
+		p.Progress = gate.NewOwn(c.progressConfig(self, &p, seed))
 	}
 	if o.proposes() {
 		p.Proposer = proposer.New(c.proposerConfig(self, p.Pins, seed), restored.Proposer(), p.List)
@@ -220,8 +220,8 @@ func (c *core) acceptorConfig(self protocol.Sender, bindings *protocol.StoreBind
 	}
 }
 
-func (c *core) progressConfig(self protocol.Sender, p *machine.Parts, life uint64) rollback.Config {
-	return rollback.Config{
+func (c *core) progressConfig(self protocol.Sender, p *machine.Parts, life uint64) gate.OwnConfig {
+	return gate.OwnConfig{
 		Self: self, Life: life, Formatted: c.formatted, Features: p.Features,
 		Current: func() protocol.Progress {
 			end := c.store.Covered()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/internal/node/meter"
 	"paxos/protocol"
 )
@@ -185,7 +185,7 @@ func (r *reporter) logOversizedPolicy() {
 // logRefused logs each process that has turned out to be too old.
 func (r *reporter) logRefused() {
 	for _, p := range r.machine.Features.TakeRefused() {
-		r.o.Log.Error("refused a process of release 0.3 or earlier", "role", p.Role.String(), "id", p.ID, "remedy", version.Remedy)
+		r.o.Log.Error("refused a process of release 0.3 or earlier", "role", p.Role.String(), "id", p.ID, "remedy", control.VersionRemedy)
 	}
 }
 

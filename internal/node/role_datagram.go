@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"paxos/internal/node/messages"
-	"paxos/internal/node/portcheck"
 	"paxos/internal/transport"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -19,8 +18,8 @@ type datagramRole struct {
 	passive
 	*core
 	greeting   greeting
-	leaderPort *portcheck.Checker // nil without Options.PortCheck
-	announced  protocol.Ballot    // last sent to the clients
+	leaderPort *transport.PortChecker // nil without Options.PortCheck
+	announced  protocol.Ballot        // last sent to the clients
 	periodic   periodic
 	contact    contact
 }
@@ -28,9 +27,9 @@ type datagramRole struct {
 // openDatagramRole restores an acceptor, proposer or learner, or starts an observer.
 func openDatagramRole(o *Options) (engine, error) {
 	w := wiring{takesCalls: o.observes}
-	var leaderPort *portcheck.Checker
+	var leaderPort *transport.PortChecker
 	if o.PortCheck && o.Self.Role != protocol.RoleLearner {
-		leaderPort = portcheck.New(cmp.Or(o.Timing.Heartbeat, proposer.DefaultHeartbeat), o.Transport.Wake, o.Log)
+		leaderPort = transport.NewPortChecker(cmp.Or(o.Timing.Heartbeat, proposer.DefaultHeartbeat), o.Transport.Wake, o.Log)
 		w.onHeartbeat = func(leader protocol.Ballot, from netip.AddrPort) { leaderPort.Heard(o.environment.now(), leader, from) }
 	}
 	c, err := openCore(o, w)

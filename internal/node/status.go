@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
+	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/internal/node/meter"
 	"paxos/internal/sys/logger"
 	"paxos/list"
@@ -55,7 +55,7 @@ func (c *core) status(now protocol.Time) Status {
 	members := m.List.Members()
 	setMembers(&st, &members)
 	st.Removed = m.Removed()
-	st.ClusterVersion = int(version.Oldest)
+	st.ClusterVersion = int(control.OldestVersion)
 	st.Versions = meter.VersionsOf(st.Members, m.Features.Reports())
 	for _, first := range members.First {
 		st.First = append(st.First, Member{ID: first.ID, Address: first.Address, Voter: true})

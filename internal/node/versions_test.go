@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/internal/node/features"
 	"paxos/internal/node/meter"
 	"paxos/protocol"
@@ -30,9 +30,9 @@ func (h *manualHost) startWith(tune func(*Options, *Env)) *manualHost {
 }
 
 // startAs starts the host with a process that reports another version.
-func (h *manualHost) startAs(runs version.Number) *manualHost {
+func (h *manualHost) startAs(runs control.Version) *manualHost {
 	m := h.startWith(asLatest).process.loop.machine
-	*m.Features = *features.NewTable(h.peer, version.Report{Runs: runs}, m.List, nil)
+	*m.Features = *features.NewTable(h.peer, control.VersionReport{Runs: runs}, m.List, nil)
 	return h
 }
 
@@ -59,7 +59,7 @@ func TestAnAcceptorThatIsTooOldVotesButCannotCatchUp(t *testing.T) {
 	w.until("the values are decided", func() bool { return first.process.List().Length() == 3 })
 	w.pass(time.Second)
 
-	old.startAs(version.Oldest - 1)
+	old.startAs(control.OldestVersion - 1)
 	w.pass(30 * time.Second)
 	if length := old.process.List().Length(); length != 0 {
 		t.Errorf("it has caught up to %d values", length)
@@ -67,7 +67,7 @@ func TestAnAcceptorThatIsTooOldVotesButCannotCatchUp(t *testing.T) {
 	if st := first.currentStatus(); st.ClusterVersion != 3 || st.Versions[2] != (meter.MemberVersion{ID: 3, Version: 2, TooOld: true}) {
 		t.Errorf("cluster version %d, members %+v", st.ClusterVersion, st.Versions)
 	}
-	if strings.Count(log.String(), `0.3 or earlier: role=acceptor id=3 remedy="`+version.Remedy) != 1 {
+	if strings.Count(log.String(), `0.3 or earlier: role=acceptor id=3 remedy="`+control.VersionRemedy) != 1 {
 		t.Errorf("want one error:\n%s", &log)
 	}
 
@@ -87,9 +87,9 @@ func TestAProposerThatIsTooOldDoesNotLead(t *testing.T) {
 	w.quiet = true
 	var log strings.Builder
 	w.host(protocol.RoleAcceptor, 1).startWith(logTo(&log))
-	old := w.host(protocol.RoleProposer, 7).startAs(version.Oldest - 1)
+	old := w.host(protocol.RoleProposer, 7).startAs(control.OldestVersion - 1)
 	w.pass(5 * time.Second) // it may win the election that began before its report
-	old.startAs(version.Oldest - 1)
+	old.startAs(control.OldestVersion - 1)
 	if w.pass(5 * time.Second); old.process.Leads() || !strings.Contains(log.String(), "0.3 or earlier: role=proposer id=7") {
 		t.Errorf("it leads: %v; the log:\n%s", old.process.Leads(), &log)
 	}
@@ -100,7 +100,7 @@ func TestAServerThatIsTooOldGetsNoVote(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	leader, _ := w.led(3)
 	must(t, w.await(leader.process.AddMember("server4:1")))
-	joiner := w.host(protocol.RoleServer, 4).startAs(version.Oldest - 1)
+	joiner := w.host(protocol.RoleServer, 4).startAs(control.OldestVersion - 1)
 	votes := func() bool { return protocol.HasMember(leader.process.Members().Voters, 4) }
 	if w.pass(10 * time.Second); votes() {
 		t.Fatal("it votes")
@@ -115,7 +115,7 @@ func TestAServerWithAStateMachineGetsNoVoteInATrimmedList(t *testing.T) {
 	must(t, w.await(leader.process.TrimList(1)))
 	must(t, w.await(leader.process.AddMember("server4:1")))
 	m := w.host(protocol.RoleServer, 4).start().process.loop.machine
-	*m.Features = *features.NewTable(m.Self.Peer, version.Report{Runs: version.Latest, Machine: true}, m.List, nil)
+	*m.Features = *features.NewTable(m.Self.Peer, control.VersionReport{Runs: control.LatestVersion, Machine: true}, m.List, nil)
 	if w.pass(10 * time.Second); protocol.HasMember(leader.process.Members().Voters, 4) || m.List.Applied() == 0 {
 		t.Errorf("the voters are %v, and it has applied %s", leader.process.Members().Voters, m.List.Applied())
 	}

@@ -13,9 +13,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -359,7 +359,7 @@ func TestAServerThatWaitsAsLongAsItMayIsStillHeard(t *testing.T) {
 		server := roundTripFunc(func(r *http.Request) (*http.Response, error) {
 			wait, err := time.ParseDuration(cmp.Or(r.URL.Query().Get("timeout"), r.Header.Get("Timeout")))
 			if err == nil {
-				err = ctxtime.Sleep(r.Context(), wait+roundTrip)
+				err = system.Sleep(r.Context(), wait+roundTrip)
 			}
 			if err != nil {
 				return nil, err

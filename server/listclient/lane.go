@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -101,7 +101,7 @@ func (l *lane) settle(err *Error) {
 		// A request that overtook its predecessor, or met a
 		// closed connection, is repeated without a pause.
 		if tries > 1 || err.Code != codeOutOfTurn && err.Code != codeStale {
-			if ctxtime.Sleep(l.a.c.ctx, pauseBefore(tries)) != nil {
+			if system.Sleep(l.a.c.ctx, pauseBefore(tries)) != nil {
 				return // closed: the batch is dissolved, or will be
 			}
 		}

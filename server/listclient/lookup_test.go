@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 )
 
 func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {
@@ -22,7 +22,7 @@ func TestASlowLookupNeitherFailsACallNorDelaysTheNextServer(t *testing.T) {
 			defer c.Close()
 			takes := map[string]time.Duration{"first.test": slow, "second.test": second}
 			c.dialer.resolver = platform.NewResolver(c.ctx, func(ctx context.Context, host string) ([]string, error) {
-				return []string{"127.0.0.1"}, ctxtime.Sleep(ctx, takes[host])
+				return []string{"127.0.0.1"}, system.Sleep(ctx, takes[host])
 			})
 			c.dialer.connect = func(ctx context.Context, network, _ string) (net.Conn, error) {
 				return dial(ctx, network, addresses[0])

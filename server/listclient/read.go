@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/server/jsonscan"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -253,7 +253,7 @@ func (l *readLane) answer() *Error {
 			return l.r.c.servers.reason(err, since).with(NotDone)
 		}
 		if err.Code != codeStale {
-			ctxtime.Sleep(l.r.c.ctx, pauseBefore(tries))
+			system.Sleep(l.r.c.ctx, pauseBefore(tries))
 		}
 		if !l.dropGone() {
 			return nil

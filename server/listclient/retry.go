@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // sender sends each request to the current server, and records which servers work.
@@ -207,7 +207,7 @@ func (l *sender) repeat(r *request, attempt func() *Error) *Error {
 			return l.c.servers.reason(err, since)
 		}
 		last = err
-		if ctxtime.Sleep(l.ctx, pauseBefore(tries)) != nil {
+		if system.Sleep(l.ctx, pauseBefore(tries)) != nil {
 			return l.c.interrupted(l.ctx, NotDone, last)
 		}
 	}

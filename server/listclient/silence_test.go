@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -101,7 +101,7 @@ func TestEachAddressOfANameIsTriedWhateverTheirOrder(t *testing.T) {
 		var tried []string
 		c := Connect(t, Config{Servers: []string{"list.test:1"}, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
 			if tried = append(tried, address); address == "silent:1" {
-				return nil, ctxtime.Sleep(ctx, time.Hour)
+				return nil, system.Sleep(ctx, time.Hour)
 			}
 			return dial(ctx, network, behind[address])
 		}})

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -67,7 +67,7 @@ func (s *stream) run(ctx context.Context, attempt func(l *sender) *Error) {
 			err = s.c.interrupted(ctx, NotDone, last)
 		case !err.finalAfter(tries) && time.Since(since) < s.c.cfg.GiveUp:
 			last = err
-			if ctxtime.Sleep(ctx, pauseBefore(tries)) == nil {
+			if system.Sleep(ctx, pauseBefore(tries)) == nil {
 				continue
 			}
 			err = s.c.interrupted(ctx, NotDone, last)

@@ -8,14 +8,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 func TestTheDefaultTimeoutsGrowForASlowClusterAndShrinkAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		needs := 5 * time.Second
 		c, err := New(Config{Servers: []string{"n1", "n2", "n3"}, Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
-			if err := ctxtime.Sleep(r.Context(), needs); err != nil {
+			if err := system.Sleep(r.Context(), needs); err != nil {
 				return nil, err
 			}
 			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(`{"cluster": "7"}`))}, nil
@@ -36,7 +36,7 @@ func TestTheDefaultTimeoutsGrowForASlowClusterAndShrinkAgain(t *testing.T) {
 func TestLateProgressDoesNotMakeASlowServerLookQuick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, err := New(Config{Servers: []string{"n1"}, Transport: roundTripFunc(func(r *http.Request) (*http.Response, error) {
-			if err := ctxtime.Sleep(r.Context(), 700*time.Millisecond); err != nil {
+			if err := system.Sleep(r.Context(), 700*time.Millisecond); err != nil {
 				return nil, err
 			}
 			_, err := io.Copy(io.Discard, r.Body)

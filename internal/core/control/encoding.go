@@ -8,7 +8,6 @@ import (
 
 	"paxos/internal/base/crc"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -163,7 +162,7 @@ func decodePiece(from protocol.NodeID, m *protocol.Piece) Message {
 	case m.Kind == protocol.BlobChunk && m.Number == versionChunk:
 		reports := DecodeReports(m.Data)
 		if _, reported := reports[from]; !reported { // it takes the question for that of a chunk, which it lacks
-			reports[from] = version.Report{Runs: 1}
+			reports[from] = VersionReport{Runs: 1}
 		}
 		return VersionAnswer{Reports: reports}
 	case m.Kind == protocol.BlobChunk && m.Number == healthChunk:
@@ -186,7 +185,7 @@ const (
 	runsV3    = 0b11000 // or a later version; one of the two bits suffices in a report that is read
 )
 
-func encodeReport(r version.Report) (bits byte) {
+func encodeReport(r VersionReport) (bits byte) {
 	switch {
 	case r.Runs < 2:
 		return 0
@@ -201,19 +200,19 @@ func encodeReport(r version.Report) (bits byte) {
 	return bits
 }
 
-func decodeReport(bits byte) version.Report {
+func decodeReport(bits byte) VersionReport {
 	machine := bits&noMachine == 0
 	switch {
 	case bits&runsV3 != 0:
-		return version.Report{Runs: 3, Machine: machine}
+		return VersionReport{Runs: 3, Machine: machine}
 	case bits&runsV2 != 0:
-		return version.Report{Runs: 2, Machine: machine}
+		return VersionReport{Runs: 2, Machine: machine}
 	}
-	return version.Report{Runs: 1}
+	return VersionReport{Runs: 1}
 }
 
 // EncodeReports returns the id (4 bytes) and the report of each process, as in a VersionAnswer and in a store.
-func EncodeReports(reports version.Reports) (b []byte) {
+func EncodeReports(reports VersionReports) (b []byte) {
 	for _, id := range slices.Sorted(maps.Keys(reports)) {
 		b = binary.LittleEndian.AppendUint32(b, uint32(id))
 		b = append(b, encodeReport(reports[id]))
@@ -222,8 +221,8 @@ func EncodeReports(reports version.Reports) (b []byte) {
 }
 
 // DecodeReports returns what EncodeReports has encoded, for no more processes than a cluster can have (rule 8).
-func DecodeReports(b []byte) version.Reports {
-	reports := version.Reports{}
+func DecodeReports(b []byte) VersionReports {
+	reports := VersionReports{}
 	for ; len(b) >= 5 && len(reports) < 2*protocol.MaxAcceptors; b = b[5:] {
 		reports[protocol.NodeID(binary.LittleEndian.Uint32(b))] = decodeReport(b[4])
 	}

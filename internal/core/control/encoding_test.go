@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"paxos/internal/base/crc"
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -22,8 +21,8 @@ func TestMessagesHaveTheEncodingsOfTheReleases(t *testing.T) {
 	floor := []byte{9, 0, 0, 0, 0, 0, 0, 0}
 	sick := []byte{0: 7, 8: 2, 12: 5, 19: 0}
 	for wire, m := range map[protocol.Message]Message{
-		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1<<60 + 1, Offset: 7, Length: 1}:               VersionQuestion{Target: to, Sender: version.Report{Runs: 2}},
-		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 1, Total: 10, Sum: crc.Of(reports), Data: reports}: VersionAnswer{Reports: version.Reports{1: {Runs: 2}, 2: {Runs: 1}}},
+		&protocol.Fetch{Target: to, Kind: protocol.BlobChunk, Number: 1<<60 + 1, Offset: 7, Length: 1}:               VersionQuestion{Target: to, Sender: VersionReport{Runs: 2}},
+		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 1, Total: 10, Sum: crc.Of(reports), Data: reports}: VersionAnswer{Reports: VersionReports{1: {Runs: 2}, 2: {Runs: 1}}},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 2, Total: 8, Sum: crc.Of(floor), Data: floor}:      Floor{Chunk: 9},
 		&protocol.Piece{Kind: protocol.BlobChunk, Number: 1<<60 + 4, Total: 20, Sum: crc.Of(sick), Data: sick}:       SickLeader{Ballot: protocol.Ballot{Round: 7, Proposer: 2}, Silent: 5},
 		&protocol.Fetch{Target: from.Peer, Kind: protocol.BlobChunk, Number: 1<<60 + 5, Length: 1}:                   VoteToLeader{Leader: from.Peer},
@@ -69,13 +68,13 @@ func TestOrdinaryMessagesAreNotControlMessages(t *testing.T) {
 
 func TestAProcessThatLacksTheChunkRunsVersion1(t *testing.T) {
 	got := Decode(3, &protocol.Piece{Kind: protocol.BlobChunk, Number: versionChunk})
-	if want := (VersionAnswer{Reports: version.Reports{3: {Runs: 1}}}); !reflect.DeepEqual(got, want) {
+	if want := (VersionAnswer{Reports: VersionReports{3: {Runs: 1}}}); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestReportsHaveTheEncodingsOfTheReleases(t *testing.T) {
-	for bits, r := range map[byte]version.Report{
+	for bits, r := range map[byte]VersionReport{
 		0:  {Runs: 1},
 		7:  {Runs: 2},
 		4:  {Runs: 2, Machine: true},
@@ -90,7 +89,7 @@ func TestReportsHaveTheEncodingsOfTheReleases(t *testing.T) {
 
 // Stores keep these. The first one does not show whether there is a machine, so it must not permit a trim.
 func TestTheReportOfAMemberWithAHoldHasVersion3(t *testing.T) {
-	for bits, r := range map[byte]version.Report{16: {Runs: 3, Machine: true}, 20: {Runs: 3, Machine: true}, 23: {Runs: 3}} {
+	for bits, r := range map[byte]VersionReport{16: {Runs: 3, Machine: true}, 20: {Runs: 3, Machine: true}, 23: {Runs: 3}} {
 		if got := decodeReport(bits); got != r {
 			t.Errorf("%d is decoded as %+v", bits, got)
 		}

@@ -2,7 +2,6 @@ package control
 
 import (
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/protocol"
 )
 
@@ -15,11 +14,11 @@ type Message interface {
 // VersionQuestion asks Target for a VersionAnswer.
 type VersionQuestion struct {
 	Target protocol.Peer
-	Sender version.Report
+	Sender VersionReport
 }
 
 // VersionAnswer has the report of its sender. A member adds what it remembers of the other members.
-type VersionAnswer struct{ Reports version.Reports }
+type VersionAnswer struct{ Reports VersionReports }
 
 // ConditionQuestion asks Target for a ConditionAnswer.
 type ConditionQuestion struct{ Target protocol.Peer }

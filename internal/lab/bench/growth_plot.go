@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 
 	"paxos/internal/lab/bench/chart"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 )
 
 // WritePlots draws the long runs as growth-cpu.svg, growth-memory.svg, growth-disk.svg,
@@ -87,5 +87,5 @@ func (r *GrowthReport) plot(dir, name, title, unit string, lines []plotted) erro
 		}
 		c.AddLine(l.points, l.name, lineColours[i%len(lineColours)], dashes)
 	}
-	return newfile.Write(filepath.Join(dir, name), c.WriteSVG)
+	return system.WriteFile(filepath.Join(dir, name), c.WriteSVG)
 }

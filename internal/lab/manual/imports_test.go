@@ -36,7 +36,7 @@ var layers = []struct {
 var deterministic = []string{
 	"protocol", "acceptor", "proposer", "learner", "client", "list", "internal/core", "internal/transport/sleep",
 	"internal/node/machine", "internal/node/cores", "internal/node/founding", "internal/node/gate",
-	"internal/node/compare", "internal/node/links", "internal/node/rollback",
+	"internal/node/compare", "internal/node/links",
 	"internal/node/space", "internal/node/witness",
 }
 

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // Network has connections in memory that behave like those of TCP. A node is known by the address
@@ -100,7 +100,7 @@ func (n *Network) Dial(ctx context.Context, from, to string) (net.Conn, error) {
 	}
 	over := link{from: resolve(from), to: resolve(to)}
 	remote := address(over.to)
-	_ = ctxtime.Sleep(ctx, 2*n.delay)
+	_ = system.Sleep(ctx, 2*n.delay)
 	local := address(n.NewAddress())
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -158,7 +158,7 @@ func (w *world) interruptStart(ctx context.Context, i int, r *rand.Rand) (how st
 	}
 	p := w.fleet.process(i)
 	if w.power == nil {
-		ctxtime.Sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
+		system.Sleep(ctx, time.Duration(r.Int64N(int64(rebuildTime))))
 		process.KillTogether(p)() // unlike Kill, it does not excuse an earlier exit
 		return "killed again", p.Unexpected()
 	}

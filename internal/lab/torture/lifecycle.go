@@ -14,9 +14,9 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 )
 
 // Site has machines and a network in simulated time. It is the platform of the working folder, which must be empty.
@@ -279,7 +279,7 @@ const (
 func (l *lifecycle) pass(ctx context.Context, d time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
-	for ; ctx.Err() == nil; ctxtime.Sleep(ctx, appendEvery) {
+	for ; ctx.Err() == nil; system.Sleep(ctx, appendEvery) {
 		for _, h := range l.deployed() {
 			if !h.stopped && !l.running(h.machine) && time.Since(l.process(h.machine).Began()) > restartEvery {
 				if err := l.start(h.machine); err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // Ailment makes a machine of a Site half dead.
@@ -80,7 +80,7 @@ func (l *lifecycle) staysMember(ctx context.Context, h *host) bool {
 	for _, other := range l.hosts {
 		other.cure()
 	}
-	ctxtime.Sleep(ctx, standstill)
+	system.Sleep(ctx, standstill)
 	return !slices.ContainsFunc(l.survey(ctx), func(s serving) bool { return !s.hasMember(h) })
 }
 

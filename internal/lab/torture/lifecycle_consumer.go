@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 )
@@ -53,7 +53,7 @@ func (c *consumer) stop() {
 func (l *lifecycle) checkConsumer(ctx context.Context, c *consumer) error {
 	return retry(ctx, func(ctx context.Context) error {
 		l.appendAt(ctx, l.deployed()[:1])
-		ctxtime.Sleep(ctx, appendEvery)
+		system.Sleep(ctx, appendEvery)
 		switch last := c.last.Load(); {
 		case last.err != nil:
 			return fmt.Errorf("the watch of a consumer has ended: %w", last.err)

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/system"
 )
 
 type event = taskOf[*lifecycle]
@@ -148,7 +148,7 @@ func (l *lifecycle) administer(ctx context.Context, r *rand.Rand) error {
 func (l *lifecycle) keepVoters(ctx context.Context, r *rand.Rand) error {
 	var voters []*host
 	err := persist(ctx, func(ctx context.Context) error {
-		ctxtime.Sleep(ctx, askPatience) // an interrupted command may still take effect
+		system.Sleep(ctx, askPatience) // an interrupted command may still take effect
 		err := l.refresh(ctx)
 		voters = filter(l.hosts, func(h *host) bool {
 			x, _ := memberAt(l.view, h.address)
@@ -322,7 +322,7 @@ func (l *lifecycle) spoilClusterFile(ctx context.Context, r *rand.Rand) (err err
 
 // addAgain adds, at each server, the others that it does not list, without asking why.
 func (l *lifecycle) addAgain(ctx context.Context, r *rand.Rand) error {
-	ctxtime.Sleep(ctx, askPatience)
+	system.Sleep(ctx, askPatience)
 	for _, s := range l.examine(ctx).serving {
 		for _, missed := range filter(l.deployed(), func(h *host) bool { return !s.hasMember(h) }) {
 			if err := violation(l.command(ctx, r, []*host{s.host}, "member", "add", theCluster, missed.address)); err != nil {
@@ -371,7 +371,7 @@ func (l *lifecycle) swapAddresses(ctx context.Context, r *rand.Rand) (err error)
 	if err := errors.Join(err, l.awaitReady(ctx, doubles)); err != nil {
 		return err
 	}
-	ctxtime.Sleep(ctx, learnedPatience)
+	system.Sleep(ctx, learnedPatience)
 	i := r.IntN(len(hosts))
 	a := hosts[i].machine
 	b := doubles[i].machine

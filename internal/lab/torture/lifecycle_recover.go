@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/system"
 	"paxos/server/listclient"
 )
 
@@ -266,7 +266,7 @@ func (l *lifecycle) endRound(ctx context.Context, r *rand.Rand, c condition) err
 			err = errors.Join(err, l.command(ctx, r, c.cluster(), "member", "remove", theCluster, x.ID.String()))
 		}
 	}
-	ctxtime.Sleep(ctx, learnedPatience)
+	system.Sleep(ctx, learnedPatience)
 	l.view = listclient.Membership{}
 	clear(l.mayLeave)
 	if err := errors.Join(err, l.awaitMajority(ctx, l.refresh), l.audit()); err != nil {

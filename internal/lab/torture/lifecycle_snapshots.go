@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -88,7 +88,7 @@ func (l *lifecycle) putAllBack(ctx context.Context, r *rand.Rand) (err error) {
 // offerAbandonedBackup makes a backup, puts all volumes back to before it, and repeats a job. The
 // backup then has the ids, the length and the last value of the list, but its other value must not return.
 func (l *lifecycle) offerAbandonedBackup(ctx context.Context, r *rand.Rand) (err error) {
-	ctxtime.Sleep(ctx, learnedPatience) // an append that the last pause has cut short could otherwise reach only one of the two lists
+	system.Sleep(ctx, learnedPatience) // an append that the last pause has cut short could otherwise reach only one of the two lists
 	hosts := l.deployed()
 	job := firstValue + l.ledger.last
 	l.ledger.last += 3

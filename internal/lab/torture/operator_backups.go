@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/system"
 	"paxos/storage"
 )
 
@@ -134,7 +134,7 @@ func (o *operator) rehearseNewCluster(ctx context.Context, r *rand.Rand) error {
 	end := o.stop
 	if r.IntN(2) == 0 && !o.mixed() && o.shape.network != "journal" { // otherwise a crash leaves values out of the folder
 		end = o.kill
-		ctxtime.Sleep(ctx, learnedPatience)
+		system.Sleep(ctx, learnedPatience)
 	}
 	copies := o.newPath("copies")
 	var folders []string

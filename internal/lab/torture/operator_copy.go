@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
@@ -181,7 +181,7 @@ func (c *listCopy) appendMany(ctx context.Context, r *rand.Rand) error {
 		places, err = send(ctx, values)
 		sent <- err
 	}()
-	ctxtime.Sleep(ctx, drawMoment(r))
+	system.Sleep(ctx, drawMoment(r))
 	if err := errors.Join(c.reboot(ctx), <-sent); err != nil {
 		return err
 	}
@@ -289,7 +289,7 @@ func (c *listCopy) drop(ctx context.Context, r *rand.Rand) (err error) {
 	if err != nil || count == 0 {
 		return err
 	}
-	ctxtime.Sleep(ctx, pick(r, 0, 2*time.Second)) // the space is freed in the background, which must not harm the other values
+	system.Sleep(ctx, pick(r, 0, 2*time.Second)) // the space is freed in the background, which must not harm the other values
 	_, err = c.client.Get(ctx, c.first-1)
 	return expectError(err, listclient.ErrTrimmed)
 }

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
+	"paxos/internal/sys/system"
 	"paxos/server/listclient"
 )
 
@@ -108,7 +108,7 @@ func (o *operator) startEmpty(ctx context.Context, r *rand.Rand) error {
 		if err := o.start(m, o.firstFlags(m)...); err != nil {
 			return err
 		}
-		for began := time.Now(); o.running(m) && ctx.Err() == nil; ctxtime.Sleep(ctx, 100*time.Millisecond) {
+		for began := time.Now(); o.running(m) && ctx.Err() == nil; system.Sleep(ctx, 100*time.Millisecond) {
 			for _, other := range o.homes {
 				if err := o.checkNotDismissed(ctx, other); err != nil {
 					return err

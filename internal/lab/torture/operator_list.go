@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -207,7 +207,7 @@ func (o *operator) read(ctx context.Context, r *rand.Rand) error {
 		for i, read := range reads {
 			reading.Go(func() { errs[i] = violation(read()) })
 		}
-		ctxtime.Sleep(ctx, drawMoment(r))
+		system.Sleep(ctx, drawMoment(r))
 		o.crashMember(r)
 		reading.Wait()
 		return errors.Join(errs...)

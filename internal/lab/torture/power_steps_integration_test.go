@@ -19,11 +19,11 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/recovery"
+	"paxos/internal/sys/system"
 	"paxos/protocol"
 	"paxos/storage"
 )
@@ -215,7 +215,7 @@ func (g *rig) cutAt(s step, n int) (flushes int, completed bool) {
 	defer cancel()
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
-		for ; s.done != nil && ctx.Err() == nil; ctxtime.Sleep(ctx, time.Millisecond) {
+		for ; s.done != nil && ctx.Err() == nil; system.Sleep(ctx, time.Millisecond) {
 			if completed = s.done(); completed {
 				cancel()
 			}

@@ -15,7 +15,7 @@ import (
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/torture/report"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 )
 
@@ -166,15 +166,15 @@ func (r *run) writeFolder(ops []history.Op, bands []report.Band) error {
 		r.collectLogs(),
 		r.keepStores(!r.result.OK()),
 		r.writeJSON(report.NemesisFile, bands),
-		newfile.Write(r.path(report.HistoryFile), func(w io.Writer) error { return history.WriteEDN(w, ops) }),
+		system.WriteFile(r.path(report.HistoryFile), func(w io.Writer) error { return history.WriteEDN(w, ops) }),
 	}
 	if r.Workload != KV { // Elle has no compare-and-set
-		errs = append(errs, newfile.Write(r.path(report.ElleFile), func(w io.Writer) error { return judge.WriteElle(w, ops, models[r.Workload]) }))
+		errs = append(errs, system.WriteFile(r.path(report.ElleFile), func(w io.Writer) error { return judge.WriteElle(w, ops, models[r.Workload]) }))
 	}
 	var witness judge.Witness
 	if v := r.result.Verdict; v != nil {
 		witness = v.Witness
-		errs = append(errs, r.writeJSON(report.VerdictFile, &r.result), newfile.Write(r.path(report.PorcupineFile), v.WriteHTML))
+		errs = append(errs, r.writeJSON(report.VerdictFile, &r.result), system.WriteFile(r.path(report.PorcupineFile), v.WriteHTML))
 	}
 	return errors.Join(append(errs, report.Write(r.Dir, ops, bands, witness))...)
 }

@@ -9,10 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/torture/report"
+	"paxos/internal/sys/system"
 )
 
 // startPatience is the timeout for the members to start.
@@ -287,7 +287,7 @@ func (r *run) startClients(ctx context.Context, fail func(error)) (stop func()) 
 	for i := range r.Concurrency {
 		c, pace := r.workload.client(i+1, r.random(streamClients+uint64(i))), r.random(streamPace+uint64(i))
 		clients.Go(func() {
-			for ; running.Err() == nil; ctxtime.Sleep(running, stagger(r.Rate, r.Concurrency, pace)) {
+			for ; running.Err() == nil; system.Sleep(running, stagger(r.Rate, r.Concurrency, pace)) {
 				if _, err := c.one(ctx); err != nil {
 					fail(&checked{checkAnswers, err})
 					return
@@ -334,7 +334,7 @@ func untilDone(ctx context.Context, c client) bool {
 		if done || err != nil {
 			return done
 		}
-		ctxtime.Sleep(ctx, 10*time.Millisecond)
+		system.Sleep(ctx, 10*time.Millisecond)
 	}
 	return false
 }
@@ -363,7 +363,7 @@ func (r *run) reportProgress(ctx context.Context) (stop func()) {
 			phase, _ := r.phase.Load().(string)
 			active, _ := r.schedule.names.Load().([]string)
 			r.Progress(Progress{Phase: phase, Elapsed: time.Since(began), Counts: r.recorder.Counts(), Active: active})
-			ctxtime.Sleep(ctx, reportEvery)
+			system.Sleep(ctx, reportEvery)
 		}
 	})
 	return func() {

@@ -17,12 +17,12 @@ import (
 	"testing"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/lab/testutil/size"
+	"paxos/internal/sys/system"
 	"paxos/server/value"
 )
 
@@ -129,7 +129,7 @@ func (s *scene) use(clients int, one func(context.Context, *recordingClient) (bo
 			do = func(ctx context.Context) (bool, error) { return one(ctx, c) }
 		}
 		all.Go(func() {
-			for ; running.Err() == nil; ctxtime.Sleep(running, time.Duration(c.random.IntN(3000))*time.Microsecond) {
+			for ; running.Err() == nil; system.Sleep(running, time.Duration(c.random.IntN(3000))*time.Microsecond) {
 				if _, err := do(s.t.Context()); err != nil {
 					s.t.Error(err)
 					return
@@ -258,7 +258,7 @@ func TestAServerIsKilledWhileItFetchesACheckpoint(t *testing.T) {
 	for range size.Pick(3, 8) {
 		ok(t, s.Start(i))
 		// A start takes about 20 ms, and catching up about 50 ms.
-		ctxtime.Sleep(t.Context(), time.Duration(r.Int64N(int64(120*time.Millisecond))))
+		system.Sleep(t.Context(), time.Duration(r.Int64N(int64(120*time.Millisecond))))
 		s.Process(i).Kill()
 	}
 	ok(t, s.Start(i))
@@ -292,7 +292,7 @@ func TestAllServersAreKilledAtOnceAndNothingIsLost(t *testing.T) {
 	s := newScene(t, 3, false)
 	stop, r := s.use(8, nil), seeded(1)
 	for range size.Pick(1, 3) {
-		ctxtime.Sleep(t.Context(), time.Duration(r.Int64N(int64(time.Second))))
+		system.Sleep(t.Context(), time.Duration(r.Int64N(int64(time.Second))))
 		var killing sync.WaitGroup
 		for i := 1; i <= s.Count(); i++ {
 			killing.Go(func() { s.Process(i).Kill() })
@@ -387,10 +387,10 @@ func TestALeaderThatWakesUpServesNoStaleReads(t *testing.T) {
 			})
 		}
 		// Give the requests time to arrive. Without it the test is weaker, but still valid.
-		ctxtime.Sleep(t.Context(), 100*time.Millisecond)
+		system.Sleep(t.Context(), 100*time.Millisecond)
 		ok(t, s.Process(old).Resume())
 		if cutOff {
-			ctxtime.Sleep(t.Context(), 300*time.Millisecond)
+			system.Sleep(t.Context(), 300*time.Millisecond)
 			ok(t, s.network.Heal())
 		}
 		if reading.Wait(); answered.Load() == 0 {

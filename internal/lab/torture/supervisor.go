@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
+	"paxos/internal/sys/system"
 )
 
 // superviseEvery is the interval at which the supervisor checks the processes.
@@ -53,7 +53,7 @@ func newSupervisor(f *fleet) *supervisor {
 
 // run restarts members until ctx ends or a member exits unexpectedly.
 func (k *supervisor) run(ctx context.Context) error {
-	for ; ctx.Err() == nil; ctxtime.Sleep(ctx, superviseEvery) {
+	for ; ctx.Err() == nil; system.Sleep(ctx, superviseEvery) {
 		if err := k.restartEnded(); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // trimEvery is the pause between two trims while the nemesis trim is active.
@@ -86,7 +86,7 @@ func trimList(ctx context.Context, w *world, r *rand.Rand) (string, func() error
 	r = fork(r) // the schedule continues to use the original
 	ended := make(chan error, 1)
 	go func() {
-		for ; ctx.Err() == nil; ctxtime.Sleep(ctx, trimEvery) {
+		for ; ctx.Err() == nil; system.Sleep(ctx, trimEvery) {
 			// Other errors are expected while other nemeses are active.
 			if err := w.servers.trim(ctx, r); errors.Is(err, errInvalidAnswer) {
 				ended <- err

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // wipeWatch is how long a round watches for what must not happen: several election timeouts.
@@ -188,7 +188,7 @@ func (p *wipeRound) appendForeign(ctx context.Context) error {
 
 // watch calls check repeatedly for the time of wipeWatch, and then checks the survivors' own lists.
 func (p *wipeRound) watch(ctx context.Context, check func() error) error {
-	for end := time.Now().Add(wipeWatch); time.Now().Before(end) && ctx.Err() == nil; ctxtime.Sleep(ctx, 20*time.Millisecond) {
+	for end := time.Now().Add(wipeWatch); time.Now().Before(end) && ctx.Err() == nil; system.Sleep(ctx, 20*time.Millisecond) {
 		if err := check(); err != nil {
 			return err
 		}

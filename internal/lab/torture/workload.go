@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/history"
+	"paxos/internal/sys/system"
 )
 
 // unknownLeader is returned by workload.leader when the leader is unknown.
@@ -178,7 +178,7 @@ func retry(ctx context.Context, ready func(context.Context) error) error {
 	defer cancel()
 	why := ready(ctx)
 	for why != nil {
-		ctxtime.Sleep(ctx, 50*time.Millisecond)
+		system.Sleep(ctx, 50*time.Millisecond)
 		err := ready(ctx)
 		if err != nil && ctx.Err() != nil { // err may be only the timeout itself
 			return fmt.Errorf("%w: %w", context.Cause(ctx), why)

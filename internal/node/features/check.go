@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 )
 
@@ -14,18 +14,18 @@ var ErrUnsupported = errors.New("not all members support this")
 
 // Check determines whether all members permit a feature.
 type Check struct {
-	feature    version.Feature
-	answered   version.Reports // by the members themselves, during the check
-	remembered version.Reports // by any of them; it counts for members that are down
+	feature    control.Feature
+	answered   control.VersionReports // by the members themselves, during the check
+	remembered control.VersionReports // by any of them; it counts for members that are down
 }
 
 // NewCheck returns a check without answers.
-func NewCheck(f version.Feature) *Check {
-	return &Check{feature: f, answered: version.Reports{}, remembered: version.Reports{}}
+func NewCheck(f control.Feature) *Check {
+	return &Check{feature: f, answered: control.VersionReports{}, remembered: control.VersionReports{}}
 }
 
 // Add adds the reports in a member's answer.
-func (c *Check) Add(from protocol.NodeID, reports version.Reports) {
+func (c *Check) Add(from protocol.NodeID, reports control.VersionReports) {
 	c.answered[from] = reports[from]
 	for id, r := range reports {
 		// A refusal stays: a member that was away may remember a report from before the other one got a state machine.

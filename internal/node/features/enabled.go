@@ -2,16 +2,15 @@ package features
 
 import (
 	"paxos/internal/core/control"
-	"paxos/internal/core/version"
 	"paxos/list"
 )
 
 // Enabled reports whether a list has used a feature, which then needs no further Check.
-func Enabled(l *list.State, f version.Feature) bool {
+func Enabled(l *list.State, f control.Feature) bool {
 	switch f {
-	case version.Retention: // control.EnableNotes looks like a policy, but has passed no Check
+	case control.FeatureRetention: // control.EnableNotes looks like a policy, but has passed no Check
 		return l.Front() != list.Front{} && l.Front() != list.Front{Epoch: control.NotesEpoch}
-	case version.Batches:
+	case control.FeatureBatches:
 		return l.HasBatches()
 	}
 	return false

@@ -5,7 +5,6 @@ import (
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
-	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -13,7 +12,7 @@ import (
 func TestEnableNotesEnablesNoRetention(t *testing.T) {
 	l := list.New(list.Options{})
 	l.Apply(1, protocol.Value{}.AppendRetain(control.EnableNotes{}.Encode().(*protocol.Retain)), new(protocol.Effects))
-	if !notes.Enabled(l.Front()) || Enabled(l, version.Retention) {
+	if !notes.Enabled(l.Front()) || Enabled(l, control.FeatureRetention) {
 		t.Errorf("front %+v", l.Front())
 	}
 }

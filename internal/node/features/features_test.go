@@ -8,16 +8,15 @@ import (
 	"testing"
 
 	"paxos/internal/core/control"
-	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/protocol"
 )
 
 var (
 	members = []protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Address: "n3:5000"}}
-	latest  = version.Report{Runs: version.Latest}
-	old     = version.Report{Runs: 1}
-	machine = version.Report{Runs: version.Latest, Machine: true}
+	latest  = control.VersionReport{Runs: control.LatestVersion}
+	old     = control.VersionReport{Runs: 1}
+	machine = control.VersionReport{Runs: control.LatestVersion, Machine: true}
 )
 
 func server(id protocol.NodeID) protocol.Peer {
@@ -27,7 +26,7 @@ func server(id protocol.NodeID) protocol.Peer {
 func emptyList() *list.State { return list.New(list.Options{Members: list.FirstMembers(members)}) }
 
 func TestAMemberCountsWithItsOwnAnswerOrElseTheLowestMemory(t *testing.T) {
-	type answers = []version.Reports // of the members 1, 2 and 3
+	type answers = []control.VersionReports // of the members 1, 2 and 3
 	for name, c := range map[string]struct {
 		answers answers
 		want    string
@@ -40,7 +39,7 @@ func TestAMemberCountsWithItsOwnAnswerOrElseTheLowestMemory(t *testing.T) {
 		"one has never been seen":          {answers: answers{{1: latest}, {2: latest}}, want: "member 3 (n3:5000) has never reported"},
 		"one has a machine":                {answers: answers{{1: latest, 3: latest}, {2: machine}}, want: "member 2 has a state machine"},
 	} {
-		check := NewCheck(version.Retention)
+		check := NewCheck(control.FeatureRetention)
 		for i, answer := range c.answers {
 			check.Add(protocol.NodeID(i+1), answer)
 		}
@@ -51,7 +50,7 @@ func TestAMemberCountsWithItsOwnAnswerOrElseTheLowestMemory(t *testing.T) {
 }
 
 func TestATableAsksUntilEachMemberHasAVersionThatIsSupported(t *testing.T) {
-	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(version.Reports{2: latest, 9: latest}))
+	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(control.VersionReports{2: latest, 9: latest}))
 	now := protocol.Time(0)
 	wantQuestions := func(want int) {
 		t.Helper()
@@ -65,7 +64,7 @@ func TestATableAsksUntilEachMemberHasAVersionThatIsSupported(t *testing.T) {
 	table.Hear(server(2), latest)
 	table.Hear(server(3), old)
 	wantQuestions(1)
-	if saved := control.DecodeReports(table.TakeUnsaved()); !maps.Equal(saved, version.Reports{1: latest, 2: latest, 3: old}) || table.TakeUnsaved() != nil {
+	if saved := control.DecodeReports(table.TakeUnsaved()); !maps.Equal(saved, control.VersionReports{1: latest, 2: latest, 3: old}) || table.TakeUnsaved() != nil {
 		t.Errorf("saved %v", saved)
 	}
 	table.Hear(server(3), machine)
@@ -90,7 +89,7 @@ func TestAReportCountsOnceItsSenderIsAMember(t *testing.T) {
 }
 
 func TestOnlyACurrentReportRefusesAProcess(t *testing.T) {
-	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(version.Reports{2: old}))
+	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(control.VersionReports{2: old}))
 	want := func(p protocol.Peer, admitted, asked bool, why string) {
 		t.Helper()
 		var out protocol.Output
@@ -117,7 +116,7 @@ func TestOnlyACurrentReportRefusesAProcess(t *testing.T) {
 }
 
 func TestAServerMayHaveAMachineUntilItsPresentConnectionDeniesThat(t *testing.T) {
-	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(version.Reports{2: latest}))
+	table := NewTable(server(1), latest, emptyList(), control.EncodeReports(control.VersionReports{2: latest}))
 	want := func(may bool, why string) {
 		t.Helper()
 		if table.MayHaveMachine(server(2)) != may {

@@ -6,7 +6,6 @@ import (
 
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/control"
-	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/protocol"
 )
@@ -14,12 +13,12 @@ import (
 // Table is what a voter or proposer knows of the versions of the others. It has no clock or goroutine.
 type Table struct {
 	self    protocol.Peer
-	own     version.Report
-	list    *list.State                      // of this process
-	role    protocol.Role                    // of the members
-	reports version.Reports                  // the last one of each member, also from before the start
-	current map[protocol.Peer]version.Report // heard since the start, and since the sender's connection last ended
-	refused []protocol.Peer                  // see TakeRefused
+	own     control.VersionReport
+	list    *list.State                             // of this process
+	role    protocol.Role                           // of the members
+	reports control.VersionReports                  // the last one of each member, also from before the start
+	current map[protocol.Peer]control.VersionReport // heard since the start, and since the sender's connection last ended
+	refused []protocol.Peer                         // see TakeRefused
 	askAt   protocol.Time
 	rounds  int // of questions so far
 	unsaved bool
@@ -32,8 +31,8 @@ const firstPause, longestPause = 100 * time.Millisecond, 10 * time.Second
 const maxCurrent = 4 * protocol.MaxAcceptors
 
 // NewTable returns the table of a process, with what it has saved before.
-func NewTable(self protocol.Peer, own version.Report, l *list.State, saved []byte) *Table {
-	t := &Table{self: self, own: own, list: l, role: self.Role, reports: control.DecodeReports(saved), current: map[protocol.Peer]version.Report{}}
+func NewTable(self protocol.Peer, own control.VersionReport, l *list.State, saved []byte) *Table {
+	t := &Table{self: self, own: own, list: l, role: self.Role, reports: control.DecodeReports(saved), current: map[protocol.Peer]control.VersionReport{}}
 	if !self.Role.Votes() {
 		t.role = protocol.RoleAcceptor
 	}
@@ -41,15 +40,15 @@ func NewTable(self protocol.Peer, own version.Report, l *list.State, saved []byt
 }
 
 // Own returns the report of this process. t is nil in learners and clients.
-func (t *Table) Own() version.Report {
+func (t *Table) Own() control.VersionReport {
 	if t == nil {
-		return version.Report{Runs: version.Latest}
+		return control.VersionReport{Runs: control.LatestVersion}
 	}
 	return t.own
 }
 
 // Reports returns a copy of the members' last reports.
-func (t *Table) Reports() version.Reports {
+func (t *Table) Reports() control.VersionReports {
 	if t == nil {
 		return nil
 	}
@@ -68,7 +67,7 @@ func (t *Table) Question(to protocol.Peer) protocol.Message {
 // Answer returns the answer to such a request.
 func (t *Table) Answer() protocol.Message {
 	if !t.self.Role.Votes() { // its id may also be that of a member
-		return control.VersionAnswer{Reports: version.Reports{t.self.ID: t.own}}.Encode()
+		return control.VersionAnswer{Reports: control.VersionReports{t.self.ID: t.own}}.Encode()
 	}
 	return control.VersionAnswer{Reports: t.Reports()}.Encode()
 }
@@ -79,7 +78,7 @@ func (t *Table) follows(p protocol.Peer) bool {
 }
 
 // Hear records what a process has reported of itself.
-func (t *Table) Hear(from protocol.Peer, r version.Report) {
+func (t *Table) Hear(from protocol.Peer, r control.VersionReport) {
 	if !t.follows(from) {
 		return
 	}
@@ -88,7 +87,7 @@ func (t *Table) Hear(from protocol.Peer, r version.Report) {
 		clear(t.current)
 	}
 	t.current[from] = r
-	if r.Runs < version.Oldest && r != before {
+	if r.Runs < control.OldestVersion && r != before {
 		t.refused = append(t.refused, from)
 	}
 	if from.Role == t.role && protocol.HasMember(t.members(), from.ID) {
@@ -110,12 +109,12 @@ func (t *Table) Admits(p protocol.Peer, out *protocol.Output) bool {
 	}
 	t.askUnlessSupported(p, out)
 	r, heard := t.current[p]
-	return !heard || r.Runs >= version.Oldest
+	return !heard || r.Runs >= control.OldestVersion
 }
 
 // askUnlessSupported also asks a process that was too old, because it may have been upgraded since.
 func (t *Table) askUnlessSupported(p protocol.Peer, out *protocol.Output) {
-	if t.current[p].Runs < version.Oldest {
+	if t.current[p].Runs < control.OldestVersion {
 		out.SendTo(p, t.Question(p))
 	}
 }
@@ -142,7 +141,7 @@ func (t *Table) Ask(now protocol.Time, out *protocol.Output) {
 	t.askAt = now.Add(rtt.BackOff(firstPause, longestPause, t.rounds))
 	t.rounds++
 	members := t.members()
-	maps.DeleteFunc(t.reports, func(id protocol.NodeID, _ version.Report) bool { return !protocol.HasMember(members, id) })
+	maps.DeleteFunc(t.reports, func(id protocol.NodeID, _ control.VersionReport) bool { return !protocol.HasMember(members, id) })
 	for _, m := range members {
 		if m.ID == t.self.ID {
 			continue

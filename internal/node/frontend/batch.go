@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/internal/node/features"
 	"paxos/internal/node/membership"
 	"paxos/protocol"
@@ -47,13 +47,13 @@ func (f *Frontend) AppendAtomic(now protocol.Time, handle protocol.SessionID, ba
 		}
 	}
 	switch {
-	case features.Enabled(f.list, version.Batches):
+	case features.Enabled(f.list, control.FeatureBatches):
 		begin(now)
 	case f.barrierBytes+c.Size() > MaxBytes:
 		f.finish(c, ErrBusy)
 	case handle == 0 || c.Begin(): // in a session, an earlier request may have been applied
 		f.AfterBarrier(c, func(now protocol.Time) { // the members must be the current ones
-			f.awaitFeature(now, version.Batches, &retain{call: c, then: begin})
+			f.awaitFeature(now, control.FeatureBatches, &retain{call: c, then: begin})
 		})
 	}
 }

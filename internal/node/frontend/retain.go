@@ -8,7 +8,6 @@ import (
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/notes"
-	"paxos/internal/core/version"
 	"paxos/internal/node/features"
 	"paxos/list"
 	"paxos/protocol"
@@ -37,7 +36,7 @@ func (f *Frontend) Retain(now protocol.Time, command protocol.Retain, c *Call) {
 		f.finish(c, fmt.Errorf("%w: before %d, but the length is %d", ErrBeyondEnd, command.Before, length))
 		return
 	}
-	f.awaitFeature(now, version.Retention, &retain{call: c, command: command})
+	f.awaitFeature(now, control.FeatureRetention, &retain{call: c, command: command})
 }
 
 // EnableNotes starts a request that ends when the list may have notes. The list must be
@@ -47,7 +46,7 @@ func (f *Frontend) EnableNotes(now protocol.Time, c *Call) {
 }
 
 // awaitFeature begins a request that uses a feature. If it is the first one, all members must permit that.
-func (f *Frontend) awaitFeature(now protocol.Time, feature version.Feature, x *retain) {
+func (f *Frontend) awaitFeature(now protocol.Time, feature control.Feature, x *retain) {
 	if !features.Enabled(f.list, feature) {
 		x.check = features.NewCheck(feature)
 		x.endAt = now.Add(f.reads.patience(max(reportPatience, f.cfg.ElectionMax)))

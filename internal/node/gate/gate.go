@@ -6,7 +6,6 @@ import (
 
 	"paxos/internal/node/cores"
 	"paxos/internal/node/founding"
-	"paxos/internal/node/rollback"
 	"paxos/protocol"
 )
 
@@ -14,8 +13,8 @@ import (
 type Config struct {
 	Cores     *cores.Set
 	Founding  *founding.Agreement
-	Sightings *rollback.Sightings // nil: this process keeps none
-	Progress  *rollback.Own       // nil: its store is not checked
+	Sightings *Sightings // nil: this process keeps none
+	Progress  *Own       // nil: its store is not checked
 }
 
 // Gate checks the messages to one process. Each must be passed to Hear, and then to Admit.
@@ -35,7 +34,7 @@ type Gate struct {
 // New returns a Gate that has heard no leader yet.
 func New(c Config) *Gate { return &Gate{cfg: c} }
 
-// Hear passes a message to package rollback. If that completes the check with the sender,
+// Hear passes a message to the check for an older copy. If that completes the check with the sender,
 // it returns the message that has waited for the check. The caller must handle that one first.
 func (g *Gate) Hear(now protocol.Time, from protocol.Sender, msg protocol.Message, out *protocol.Output) (released protocol.Message) {
 	if from.Peer == g.cfg.Cores.Self.Peer {

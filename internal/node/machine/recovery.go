@@ -63,7 +63,7 @@ func (m *Machine) takeGap() bool {
 	return true
 }
 
-// needsSightings reports whether the peers must keep what they saw of this store before a salvage; see rollback.Own.SetGaps.
+// needsSightings reports whether the peers must keep what they saw of this store before a salvage; see gate.Own.SetGaps.
 func (m *Machine) needsSightings() bool { return m.Recovering() || m.recovery.gapped }
 
 // beginRecoveryRead begins the read of step 2 when that is possible. The process must be able to follow the list.

@@ -11,7 +11,7 @@ import (
 // are logged again. The round need not be: each election logs a higher one. Votes are restored from the log.
 
 // logRestored keeps the invariant. It must follow everything in a turn that may hold a message.
-// It does not write at the start, because each write takes an older copy closer to its sightings (package rollback).
+// It does not write at the start, because each write takes an older copy closer to its sightings (package gate).
 func (m *Machine) logRestored() {
 	if m.unlogged && m.out.LastHeld() != nil {
 		m.logState()

@@ -1,7 +1,7 @@
 package machine
 
 import (
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/internal/node/features"
 	"paxos/storage"
 )
@@ -24,7 +24,7 @@ func (m *Machine) retained() {
 }
 
 // trims reports whether the list has had a trim or a policy.
-func (m *Machine) trims() bool { return features.Enabled(m.List, version.Retention) }
+func (m *Machine) trims() bool { return features.Enabled(m.List, control.FeatureRetention) }
 
 // Tidies reports whether the store may have trimmed chunks to drop.
 func (m *Machine) Tidies() bool {

@@ -11,7 +11,6 @@ import (
 	"paxos/internal/node/gate"
 	"paxos/internal/node/links"
 	"paxos/internal/node/meter"
-	"paxos/internal/node/rollback"
 	"paxos/internal/node/space"
 	"paxos/internal/node/witness"
 	"paxos/protocol"
@@ -25,13 +24,13 @@ type Parts struct {
 
 	RestoredFounding founding.Stored // as at the start; Machine.Founding has the present state
 
-	Fetcher       *fetch.Fetcher      // fetches checkpoints
-	RepairFetcher *fetch.Fetcher      // fetches copies of damaged parts for package repair; nil: nothing is repaired
-	Frontend      *frontend.Frontend  // only in list servers, observers, and acceptors that start by recovering
-	LinkTable     *links.Table        // only in list servers; New builds Machine.Links on it
-	Sightings     *rollback.Sightings // nil in learners, and in versions without sightings
-	Progress      *rollback.Own       // only with an Acceptor and Sightings
-	Chunks        *compare.Chunks     // nil: the list is not compared with those of others
+	Fetcher       *fetch.Fetcher     // fetches checkpoints
+	RepairFetcher *fetch.Fetcher     // fetches copies of damaged parts for package repair; nil: nothing is repaired
+	Frontend      *frontend.Frontend // only in list servers, observers, and acceptors that start by recovering
+	LinkTable     *links.Table       // only in list servers; New builds Machine.Links on it
+	Sightings     *gate.Sightings    // nil in learners, and in versions without sightings
+	Progress      *gate.Own          // only with an Acceptor and Sightings
+	Chunks        *compare.Chunks    // nil: the list is not compared with those of others
 
 	WitnessHead []byte       // of the restored checkpoint; nil: this process is not a witness
 	Images      bool         // an image of the caller's state machine may replace the front of the list

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"paxos/internal/base/stats"
+	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/internal/transport"
 	"paxos/list"
 	"paxos/proposer"
@@ -125,10 +125,10 @@ type MemberVersion struct {
 }
 
 // VersionsOf returns the versions of those members that have reported one.
-func VersionsOf(members []Member, reports version.Reports) (all []MemberVersion) {
+func VersionsOf(members []Member, reports control.VersionReports) (all []MemberVersion) {
 	for _, m := range members {
 		if r, known := reports[m.ID]; known {
-			all = append(all, MemberVersion{ID: m.ID, Version: int(r.Runs), TooOld: r.Runs < version.Oldest})
+			all = append(all, MemberVersion{ID: m.ID, Version: int(r.Runs), TooOld: r.Runs < control.OldestVersion})
 		}
 	}
 	return all

@@ -8,8 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/internal/node/messages"
 	"paxos/internal/node/meter"
 	"paxos/internal/transport"
@@ -57,7 +57,7 @@ func Run(ctx context.Context, o Options) (Result, error) {
 	if members, known := s.Members(); known {
 		status.Members = meter.MembersOf(&members)
 		status.Changing = members.Changing()
-		status.ClusterVersion = int(version.Oldest)
+		status.ClusterVersion = int(control.OldestVersion)
 		status.Versions = meter.VersionsOf(status.Members, s.Versions())
 	}
 	return Result{Status: status, Conditions: s.Conditions()}, s.Err()

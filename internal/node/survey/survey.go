@@ -7,7 +7,6 @@ import (
 
 	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/list"
 	"paxos/proposer"
 	"paxos/protocol"
@@ -40,7 +39,7 @@ type Survey struct {
 	empty      bool            // the leader has reported that nothing is decided
 	full       bool            // the leader has reported that no majority has disk space
 	acceptors  map[protocol.NodeID]*acceptor
-	versions   version.Reports // of the acceptors, as each has reported its own
+	versions   control.VersionReports // of the acceptors, as each has reported its own
 	conditions map[protocol.NodeID]health.Condition
 	replica    replica
 }
@@ -57,7 +56,7 @@ func peer(id protocol.NodeID) protocol.Peer {
 
 // New returns a survey that begins with the first Tick.
 func New(cfg Config) *Survey {
-	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, versions: version.Reports{}, conditions: map[protocol.NodeID]health.Condition{}, replica: newReplica(cfg)}
+	return &Survey{cfg: cfg, acceptors: map[protocol.NodeID]*acceptor{}, versions: control.VersionReports{}, conditions: map[protocol.NodeID]health.Condition{}, replica: newReplica(cfg)}
 }
 
 // Step handles a message, which may be meant for another process.
@@ -145,7 +144,7 @@ func (s *Survey) add(id protocol.NodeID, out *protocol.Output) {
 
 func (s *Survey) ask(id protocol.NodeID, out *protocol.Output) {
 	to := peer(id)
-	out.SendTo(to, control.VersionQuestion{Target: to, Sender: version.Report{Runs: version.Latest}}.Encode())
+	out.SendTo(to, control.VersionQuestion{Target: to, Sender: control.VersionReport{Runs: control.LatestVersion}}.Encode())
 	out.SendTo(to, control.ConditionQuestion{Target: to}.Encode())
 	// Any applied instance will do. But a request for instance 1 makes
 	// an acceptor with a trimmed list write a checkpoint, so it comes last.
@@ -201,7 +200,7 @@ func (s *Survey) Members() (list.Members, bool) {
 }
 
 // Versions returns the reports of the acceptors.
-func (s *Survey) Versions() version.Reports { return s.versions }
+func (s *Survey) Versions() control.VersionReports { return s.versions }
 
 // Complete reports whether the leader and all members have answered.
 func (s *Survey) Complete() bool {

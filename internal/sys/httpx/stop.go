@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/sys/system"
 )
 
@@ -51,7 +50,7 @@ func emptyQueue(listener uintptr) {
 // AwaitQuiet waits until no connection has a request, or is about to get one. Its error is that of ctx.
 func (l *Limit) AwaitQuiet(ctx context.Context) error {
 	for !l.quiet() {
-		if ctxtime.Sleep(ctx, stopStep) != nil {
+		if system.Sleep(ctx, stopStep) != nil {
 			return ctx.Err()
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"io"
 	"time"
 
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 const (
@@ -96,7 +96,7 @@ func (p *Pipe) await(read <-chan readResult) readResult {
 // the end of the pipe can overtake the signal. Half a line would then pass for the last one.
 func (p *Pipe) causeOfEOF() error {
 	if p.inLine {
-		_ = ctxtime.Sleep(p.ctx, signalTime)
+		_ = system.Sleep(p.ctx, signalTime)
 	}
 	return cmp.Or(p.ctx.Err(), io.EOF)
 }

@@ -1,5 +1,5 @@
-// Package system has the calls that differ between operating systems. The name of a file shows
-// which systems use it:
+// Package system has the calls to the operating system and the Go runtime. Where systems differ,
+// the name of a file shows which ones use it:
 //
 //   - *_linux.go: Linux;
 //   - *_unix.go: Linux, macOS and the BSDs;

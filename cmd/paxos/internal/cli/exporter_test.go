@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -117,7 +118,7 @@ func TestWebPagesGetNothing(t *testing.T) {
 
 func TestProfilesAreServedIfAskedFor(t *testing.T) {
 	e, _ := serve(t, "127.0.0.1:0", ExporterOptions{Profiles: true})
-	for path, want := range map[string]string{"/debug/pprof/": "goroutine", "/debug/pprof/cmdline": "exporter", "/debug/pprof/goroutine?debug=1": "goroutine profile:", "/metrics": "paxos_x"} {
+	for path, want := range map[string]string{"/debug/pprof/": "goroutine", "/debug/pprof/cmdline": os.Args[0], "/debug/pprof/goroutine?debug=1": "goroutine profile:", "/metrics": "paxos_x"} {
 		if status, text := get(t, e, path); status != 200 || !strings.Contains(text, want) {
 			t.Errorf("%s: %d %q", path, status, text)
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/spf13/cobra"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/node"
 	"paxos/internal/sys/system"
 	"paxos/internal/transport/multicast"
@@ -69,7 +68,7 @@ func RetryUntilUp[T any](ctx context.Context, log hclog.Logger, open func() (T, 
 		if !waits {
 			log.Warn("waiting for a missing address or network interface", "error", err)
 		}
-		if ctxtime.Sleep(ctx, upPause) != nil {
+		if system.Sleep(ctx, upPause) != nil {
 			return opened, err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"paxos/internal/core/version"
+	"paxos/internal/core/control"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -18,7 +18,7 @@ type Versions struct {
 
 // Shown reports whether the versions say anything about an upgrade.
 func (v Versions) Shown() bool {
-	notOldest := func(m listclient.MemberVersion) bool { return m.Version != int(version.Oldest) }
+	notOldest := func(m listclient.MemberVersion) bool { return m.Version != int(control.OldestVersion) }
 	return slices.ContainsFunc(v.Members, notOldest)
 }
 

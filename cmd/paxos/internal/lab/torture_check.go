@@ -16,7 +16,7 @@ import (
 	"paxos/internal/lab/history/judge"
 	"paxos/internal/lab/torture/report"
 	"paxos/internal/sys/input"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 )
 
 // tortureCheckFlags are the flags of the check of a history.
@@ -135,7 +135,7 @@ func writeHTML(stdout io.Writer, name string, v *judge.Verdict) error {
 	if name == input.Stdin {
 		return v.WriteHTML(stdout)
 	}
-	if err := newfile.Write(name, v.WriteHTML); err != nil {
+	if err := system.WriteFile(name, v.WriteHTML); err != nil {
 		return fmt.Errorf("porcupine's visualization: %w", err)
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestTheExpiryIsLoggedBeforeAndAtItsTimeAndThenDaily(t *testing.T) {
@@ -42,7 +42,7 @@ func TestTheExpiryIsLoggedBeforeAndAtItsTimeAndThenDaily(t *testing.T) {
 }
 
 func TestAnAuthorityThatHasAlreadyExpiredDeterminesTheExpiry(t *testing.T) {
-	ca := certs.NewAuthorityUntil(t, "ca", time.Now().Add(-time.Minute))
+	ca := needs.NewAuthorityUntil(t, "ca", time.Now().Add(-time.Minute))
 	own, _ := ca.Sign("server", new(x509.Certificate))
 	for flag, s := range map[string]security{
 		"--peer-ca":  {chain: []*x509.Certificate{own}, authorities: ca.Pool()},
@@ -55,7 +55,7 @@ func TestAnAuthorityThatHasAlreadyExpiredDeterminesTheExpiry(t *testing.T) {
 }
 
 func TestCertificatesThatClientsMayNotNeedDoNotDetermineTheExpiry(t *testing.T) {
-	expired := certs.NewAuthorityUntil(t, "old root", time.Now().Add(-time.Minute))
+	expired := needs.NewAuthorityUntil(t, "old root", time.Now().Add(-time.Minute))
 	issuer := expired.Intermediate("issuer")
 	own, _ := issuer.Sign("server", &x509.Certificate{NotAfter: time.Now().Add(time.Minute)})
 	earlier := *issuer.Cert

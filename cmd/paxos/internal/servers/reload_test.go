@@ -13,13 +13,13 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 	"paxos/internal/sys/config"
 )
 
 func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ca := certs.NewAuthority(t, "ca")
+		ca := needs.NewAuthority(t, "ca")
 		cert, key := ca.Issue("server")
 		f := securityFlags{cert: cert, key: key, tokenFile: tokenFile(t, "old"), maxConnections: 2}
 		first, err := f.load()
@@ -109,7 +109,7 @@ func TestABadFileHoldsBackNoOther(t *testing.T) {
 		{"A,w\nW,w", "A,w\nW,r", ""},
 		{"w,a,", "w,a,r", ""},
 	} {
-		ca := certs.NewAuthority(t, "ca")
+		ca := needs.NewAuthority(t, "ca")
 		cert, key := ca.Issue("server")
 		files := []string{tokenFile(t, "a"), tokenFile(t, "w"), tokenFile(t, "r")}
 		s := loadedServer(t, securityFlags{cert: cert, key: key, peerCA: ca.Path("ca.pem"), adminTokenFile: files[0], tokenFile: files[1], readTokenFile: files[2]})

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-	"paxos/internal/lab/testutil/certs"
+	"paxos/internal/lab/testutil/needs"
 )
 
 func TestTokensAndCertificatesAreReadHoweverTheirTextIsSaved(t *testing.T) {
-	ca := certs.NewAuthority(t, "ca")
+	ca := needs.NewAuthority(t, "ca")
 	cert, key := ca.Issue("server")
 	for _, mark := range []string{"", "\uFEFF"} {
 		for _, end := range []string{"\n", "\r\n", "\r"} {
@@ -30,7 +30,7 @@ func TestTokensAndCertificatesAreReadHoweverTheirTextIsSaved(t *testing.T) {
 }
 
 func TestWhatIsOpenIsSaidLoudlyUnlessItIsLoopback(t *testing.T) {
-	a := certs.NewAuthority(t, "ours")
+	a := needs.NewAuthority(t, "ours")
 	cert, key := a.Issue("server")
 	for _, c := range []struct {
 		flags securityFlags

@@ -17,11 +17,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/roles"
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/server"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/logger"
 	"paxos/internal/sys/platform"
+	"paxos/internal/sys/system"
 )
 
 // Limits for a server without --node: the time to find its own line, the time to wait for one
@@ -89,7 +89,7 @@ func (d *lineFinder) run(ctx context.Context) (self config.Server, l *net.TCPLis
 		if self, reasons = d.queryAll(ctx); self.ID.Valid() {
 			return self, d.closeExcept(bindAddress(self, d.listen)), nil
 		}
-		if ctxtime.Sleep(ctx, discoverPause) != nil {
+		if system.Sleep(ctx, discoverPause) != nil {
 			d.closeExcept("")
 			return self, nil, fmt.Errorf("detect this server's line in the cluster file: %w; set it with --node HOST:PORT; tried: %w",
 				context.Cause(ctx), errors.Join(append(reasons, busy...)...))

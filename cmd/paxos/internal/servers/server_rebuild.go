@@ -7,7 +7,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/engine"
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 )
 
 // restartPause is the time between the failure of a store and the next start.
@@ -35,7 +35,7 @@ func (s *listServer) serveAndRebuild(ctx context.Context) error {
 		}
 		life.log.Error("the store has failed; starting again to rebuild it", "error", err)
 		s.metrics.Close()
-		if ctxtime.Sleep(ctx, restartPause) != nil {
+		if system.Sleep(ctx, restartPause) != nil {
 			return nil
 		}
 		if s.metrics, err = s.flags.monitoring.Listen(); err != nil {

@@ -11,7 +11,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/roles"
-	"paxos/internal/base/ctxtime"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 )
 
@@ -156,7 +156,7 @@ func (f *statusFlags) show(cmd *cobra.Command, query func() (statusReport, error
 		if !terminal.Is(out) && !f.json {
 			fmt.Fprintln(out)
 		}
-		if ctxtime.Sleep(cmd.Context(), statusEvery) != nil {
+		if system.Sleep(cmd.Context(), statusEvery) != nil {
 			return nil
 		}
 	}

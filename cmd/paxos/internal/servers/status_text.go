@@ -11,8 +11,8 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/base/stats"
+	"paxos/internal/core/control"
 	"paxos/internal/core/health"
-	"paxos/internal/core/version"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/server/listclient"
@@ -61,7 +61,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 			fmt.Fprintf(&warnings, "The server at %s has a store of another cluster than the leader's; correct the cluster file, "+
 				"mount the right volume, or stop that server and rebuild its store (paxos repair rebuild).\n", s.Address)
 		} else if s.sick() && s.condition() == "" && s.Status.ClusterVersion == 0 {
-			fmt.Fprintf(&warnings, "Server %s runs release 0.3 or earlier, which this one refuses: %s.\n", s.ID, version.Remedy)
+			fmt.Fprintf(&warnings, "Server %s runs release 0.3 or earlier, which this one refuses: %s.\n", s.ID, control.VersionRemedy)
 		} else if s.sick() && v.unlisted(s) {
 			fmt.Fprintf(&warnings, "The leader does not list server %s as a member; if it should be one, add it (paxos member add).\n", s.ID)
 		} else if c := s.condition(); s.sick() && !explained(c, disks) && !s.gains() && !awaitsData {

@@ -16,7 +16,6 @@ import (
 	"paxos/internal/folder/backup"
 	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
-	"paxos/internal/sys/newfile"
 	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/list"
@@ -117,7 +116,7 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 
 // backupToFile writes the backup to a temporary file, verifies it, and renames it to path. copyTo fills in seen.
 func backupToFile(path string, copyTo func(io.Writer) error, seen *sourceFindings) (r BackupReport, err error) {
-	partial, err := newfile.Create(path)
+	partial, err := system.CreatePartial(path)
 	if err != nil {
 		return r, err
 	}
@@ -134,7 +133,7 @@ func backupToFile(path string, copyTo func(io.Writer) error, seen *sourceFinding
 
 // readBack appends to a file, and passes on what the file then has. A backup counts only if it can be read back.
 type readBack struct {
-	file   *newfile.File
+	file   *system.PartialFile
 	to     io.Writer
 	offset int64
 	buffer []byte

@@ -14,7 +14,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/recovery"
 	"paxos/internal/sys/input"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/protocol"
 	"paxos/storage"
@@ -144,7 +144,7 @@ type valueExport struct {
 func (x *valueExport) toFile(ctx context.Context, s listSource, path string) error {
 	ctx, release := cli.CancelAtHangup(ctx)
 	defer release()
-	partial, err := newfile.Create(path)
+	partial, err := system.CreatePartial(path)
 	if err != nil {
 		return err
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/procfs"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/local/process"
+	"paxos/internal/sys/system"
 )
 
 // Of returns the total resource usage of processes. The peaks are those since ResetPeaks.
@@ -74,7 +74,7 @@ func (i idleness) await(ctx context.Context, all []*process.Process, most time.D
 		if err != nil {
 			return false, err
 		}
-		if err := ctxtime.Sleep(ctx, i.window); err != nil {
+		if err := system.Sleep(ctx, i.window); err != nil {
 			return false, err
 		}
 		after, err := Of(all)

@@ -6,8 +6,8 @@ import (
 	"net/rpc"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/bench/load"
+	"paxos/internal/sys/system"
 )
 
 // Remote is the parent's connection to a child.
@@ -22,7 +22,7 @@ func Dial(ctx context.Context, dir string) (*Remote, error) {
 		if err == nil {
 			return &Remote{client}, nil
 		}
-		if ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
+		if system.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil, fmt.Errorf("reach the child of %s: %w", dir, err)
 		}
 	}

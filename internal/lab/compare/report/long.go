@@ -9,7 +9,7 @@ import (
 	"paxos/internal/base/stats"
 	"paxos/internal/lab/bench/chart"
 	"paxos/internal/lab/compare/measure"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 )
 
 // longRuns returns a row for each long run.
@@ -145,7 +145,7 @@ func (r Report) writeTimelines(dir string) error {
 		}
 		title := fmt.Sprintf("%s: %s", plot.title, r.Timelines[0].Load)
 		c := chart.Linear(title, plot.unit, "seconds since the start", lines)
-		if err := newfile.Write(filepath.Join(dir, plot.file), c.WriteSVG); err != nil {
+		if err := system.WriteFile(filepath.Join(dir, plot.file), c.WriteSVG); err != nil {
 			return fmt.Errorf("write a plot: %w", err)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"paxos/internal/lab/bench/chart"
 	"paxos/internal/lab/bench/load"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 )
 
 // systemColours gives each system the same colour in every plot: blue or green for ours, warm colours for the peers.
@@ -45,7 +45,7 @@ func (r Report) WritePlots(dir string) error {
 				}
 				title := fmt.Sprintf("%s, %s: %s of a write against load. A line ends at the last rate that its system sustains", c.Name, class, name)
 				plot := chart.LogLog(title, q.name, "random arrivals per second", lines)
-				if err := newfile.Write(filepath.Join(dir, c.Name+"-"+class+"-"+name+".svg"), plot.WriteSVG); err != nil {
+				if err := system.WriteFile(filepath.Join(dir, c.Name+"-"+class+"-"+name+".svg"), plot.WriteSVG); err != nil {
 					return fmt.Errorf("write a plot: %w", err)
 				}
 			}

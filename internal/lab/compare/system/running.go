@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/lab/compare/replica"
 	"paxos/internal/lab/local/process"
+	"paxos/internal/sys/system"
 )
 
 // startPatience is the time limit for a system to accept
@@ -123,7 +123,7 @@ func (r *Running) ready(ctx context.Context, all []loader) (loader, error) {
 		if err := r.Check(); err != nil {
 			return loader{}, err
 		}
-		if err := ctxtime.Sleep(ctx, 5*time.Millisecond); err != nil {
+		if err := system.Sleep(ctx, 5*time.Millisecond); err != nil {
 			return loader{}, fmt.Errorf("wait for a leader of %s: %w", r.Name, err)
 		}
 	}

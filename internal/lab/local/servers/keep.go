@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paxos/internal/base/ctxtime"
 	"paxos/internal/base/rtt"
+	"paxos/internal/sys/system"
 )
 
 // Delays before Keep restarts a server: the first one, the longest one, and
@@ -67,7 +67,7 @@ func (c *Cluster) keep(ctx context.Context, i int, restart func(*Ended, time.Dur
 		}
 		pause := rtt.BackOff(backOffMin, backOffMax, failures)
 		restart(ended, pause)
-		if ctxtime.Sleep(ctx, pause) != nil {
+		if system.Sleep(ctx, pause) != nil {
 			return nil
 		}
 		failures++

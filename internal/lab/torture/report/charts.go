@@ -14,7 +14,7 @@ import (
 	"paxos/internal/lab/bench/chart"
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/history/judge"
-	"paxos/internal/sys/newfile"
+	"paxos/internal/sys/system"
 )
 
 // Files that this package writes to a run's folder.
@@ -43,9 +43,9 @@ func Write(dir string, ops []history.Op, bands []Band, witness judge.Witness) er
 		return err
 	}
 	return errors.Join(
-		newfile.Write(filepath.Join(dir, latencyFile), func(w io.Writer) error { return writeLatency(w, points, bands) }),
-		newfile.Write(filepath.Join(dir, rateFile), func(w io.Writer) error { return writeRate(w, points, bands) }),
-		newfile.Write(filepath.Join(dir, timelineFile), func(w io.Writer) error { return writeTimeline(w, ops, bands, witness) }),
+		system.WriteFile(filepath.Join(dir, latencyFile), func(w io.Writer) error { return writeLatency(w, points, bands) }),
+		system.WriteFile(filepath.Join(dir, rateFile), func(w io.Writer) error { return writeRate(w, points, bands) }),
+		system.WriteFile(filepath.Join(dir, timelineFile), func(w io.Writer) error { return writeTimeline(w, ops, bands, witness) }),
 	)
 }
 

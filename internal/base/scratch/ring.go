@@ -1,4 +1,4 @@
-package ring
+package scratch
 
 import "paxos/protocol"
 

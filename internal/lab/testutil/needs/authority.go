@@ -1,4 +1,4 @@
-package certs
+package needs
 
 import (
 	"crypto/ecdsa"

@@ -1,4 +1,4 @@
-package rollback
+package gate
 
 import (
 	"slices"

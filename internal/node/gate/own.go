@@ -1,4 +1,4 @@
-package rollback
+package gate
 
 import (
 	"fmt"
@@ -26,8 +26,8 @@ const (
 	maxPeers = 4 * protocol.MaxAcceptors
 )
 
-// Config configures an Own.
-type Config struct {
+// OwnConfig configures an Own.
+type OwnConfig struct {
 	Self      protocol.Sender
 	Life      uint64 // random
 	Formatted bool   // the store was formatted at this start, so no peer has seen it
@@ -38,7 +38,7 @@ type Config struct {
 
 // Own reports the progress of a voter's own store, and checks the store against the sightings of its peers.
 type Own struct {
-	cfg      Config
+	cfg      OwnConfig
 	began    protocol.Progress
 	reported protocol.Progress
 	reportAt protocol.Time
@@ -57,7 +57,7 @@ type peer struct {
 }
 
 // NewOwn returns the Own of a voter that has not written anything since its start.
-func NewOwn(cfg Config) *Own { return &Own{cfg: cfg, began: cfg.Current()} }
+func NewOwn(cfg OwnConfig) *Own { return &Own{cfg: cfg, began: cfg.Current()} }
 
 // Report reports the store's progress, if that is due. It needs no deadline: heartbeats and elections cause turns.
 func (o *Own) Report(now protocol.Time, out *protocol.Output) {

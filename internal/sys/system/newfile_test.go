@@ -1,4 +1,4 @@
-package newfile
+package system
 
 import (
 	"errors"
@@ -29,9 +29,9 @@ var fileSystems = map[string][]move{
 	"neither, by EOPNOTSUPP, EMLINK": {refusing(syscall.EOPNOTSUPP), refusing(syscall.EMLINK), reserve},
 }
 
-func create(t *testing.T, path string, moves []move) *File {
+func create(t *testing.T, path string, moves []move) *PartialFile {
 	t.Helper()
-	f, err := Create(path)
+	f, err := CreatePartial(path)
 	must(t, err)
 	f.moves = moves
 	_, err = f.WriteString("new")
@@ -86,7 +86,7 @@ func TestAnUnfinishedFileIsRemovedAndAnExistingOneRefusedAtOnce(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "list.backup")
 	must(t, create(t, path, moves).Close())
 	must(t, os.WriteFile(path, []byte("old"), 0o644))
-	if _, err := Create(path); !errors.Is(err, fs.ErrExist) {
+	if _, err := CreatePartial(path); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("error %v, want fs.ErrExist", err)
 	}
 	only(t, path)

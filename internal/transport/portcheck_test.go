@@ -1,6 +1,6 @@
 //go:build unix
 
-package portcheck
+package transport
 
 import (
 	"bytes"
@@ -26,7 +26,7 @@ var first, second = protocol.Ballot{Round: 1, Proposer: 7}, protocol.Ballot{Roun
 
 // follower is a Checker for heartbeats at intervals of 50 ms.
 type follower struct {
-	*Checker
+	*PortChecker
 	t     *testing.T
 	woken chan struct{}
 	log   bytes.Buffer
@@ -34,7 +34,7 @@ type follower struct {
 
 func newFollower(t *testing.T) *follower {
 	f := &follower{t: t, woken: make(chan struct{}, 8)}
-	f.Checker = New(50*time.Millisecond, func() { f.woken <- struct{}{} }, hclog.New(&hclog.LoggerOptions{Output: &f.log}))
+	f.PortChecker = NewPortChecker(50*time.Millisecond, func() { f.woken <- struct{}{} }, hclog.New(&hclog.LoggerOptions{Output: &f.log}))
 	t.Cleanup(f.Close)
 	return f
 }

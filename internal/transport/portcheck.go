@@ -1,4 +1,4 @@
-package portcheck
+package transport
 
 import (
 	"errors"
@@ -20,9 +20,9 @@ const maxProbes = 16
 
 const never = protocol.Time(math.MaxInt64)
 
-// Checker checks the port of the leader with the highest ballot. It is
+// PortChecker checks the port of the leader with the highest ballot. It is
 // not safe for concurrent use. A nil Checker does nothing.
-type Checker struct {
+type PortChecker struct {
 	interval time.Duration // between two heartbeats
 	wake     func()
 	log      hclog.Logger
@@ -34,14 +34,14 @@ type Checker struct {
 	probes  int // since its last heartbeat
 }
 
-// New returns a Checker for a leader that sends a heartbeat at each interval.
+// NewPortChecker returns a Checker for a leader that sends a heartbeat at each interval.
 // wake is called from another goroutine when Check must be called.
-func New(interval time.Duration, wake func(), log hclog.Logger) *Checker {
-	return &Checker{interval: interval, wake: wake, log: log}
+func NewPortChecker(interval time.Duration, wake func(), log hclog.Logger) *PortChecker {
+	return &PortChecker{interval: interval, wake: wake, log: log}
 }
 
 // Heard records a valid heartbeat and its source address.
-func (c *Checker) Heard(now protocol.Time, b protocol.Ballot, from netip.AddrPort) {
+func (c *PortChecker) Heard(now protocol.Time, b protocol.Ballot, from netip.AddrPort) {
 	switch {
 	case b.Less(c.ballot):
 	case b != c.ballot:
@@ -62,13 +62,13 @@ func (c *Checker) Heard(now protocol.Time, b protocol.Ballot, from netip.AddrPor
 }
 
 // giveUp leaves the current ballot to the election timeout.
-func (c *Checker) giveUp(cause error) {
+func (c *PortChecker) giveUp(cause error) {
 	c.log.Info("cannot check the leader's port", "ballot", c.ballot.String(), "error", cause)
 	c.Close()
 }
 
 // Deadline returns when Check must be called next, or 0 if there is no such time.
-func (c *Checker) Deadline() protocol.Time {
+func (c *PortChecker) Deadline() protocol.Time {
 	if c == nil || c.port == nil || c.probes == maxProbes {
 		return 0
 	}
@@ -77,7 +77,7 @@ func (c *Checker) Deadline() protocol.Time {
 
 // Check sends a probe if one is due. It returns the leader, once, if
 // its heartbeat is late and its port is closed.
-func (c *Checker) Check(now protocol.Time) (leader protocol.NodeID, closed bool) {
+func (c *PortChecker) Check(now protocol.Time) (leader protocol.NodeID, closed bool) {
 	if c == nil || c.port == nil || now < c.lateAt {
 		return 0, false
 	}
@@ -94,7 +94,7 @@ func (c *Checker) Check(now protocol.Time) (leader protocol.NodeID, closed bool)
 }
 
 // Close ends the check of the current ballot, and releases its socket.
-func (c *Checker) Close() {
+func (c *PortChecker) Close() {
 	if c != nil && c.port != nil {
 		_ = c.port.conn.Close() // there is no data to lose
 		c.port = nil

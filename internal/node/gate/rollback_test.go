@@ -1,4 +1,4 @@
-package rollback
+package gate
 
 import (
 	"errors"
@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"paxos/internal/core/control"
-	"paxos/internal/core/version"
 	"paxos/internal/node/features"
 	"paxos/protocol"
 	"paxos/storage"
@@ -17,7 +16,7 @@ func server(id protocol.NodeID) protocol.Sender {
 }
 
 var (
-	latest      = version.Report{Runs: version.Latest}
+	latest      = control.VersionReport{Runs: control.LatestVersion}
 	self, other = server(1), server(2)
 
 	bindings = []protocol.StoreBinding{{Acceptor: self.ID, Store: self.Store}}
@@ -33,7 +32,7 @@ func at(round, segment, offset uint64) protocol.Progress {
 // started returns a voter whose store has come from began to reached.
 func started(began, reached protocol.Progress) *Own {
 	current := began
-	o := NewOwn(Config{Self: self, Life: life, Features: features.NewTable(self.Peer, latest, nil, nil),
+	o := NewOwn(OwnConfig{Self: self, Life: life, Features: features.NewTable(self.Peer, latest, nil, nil),
 		Current: func() protocol.Progress { return current }})
 	current = reached
 	return o
@@ -68,8 +67,8 @@ func TestAStoreMustIncludeEachSighting(t *testing.T) {
 }
 
 func TestOnlyTheRightAnswerEndsTheWait(t *testing.T) {
-	runs := func(n version.Number) protocol.Message {
-		return control.VersionAnswer{Reports: version.Reports{other.ID: {Runs: n}}}.Encode()
+	runs := func(n control.Version) protocol.Message {
+		return control.VersionAnswer{Reports: control.VersionReports{other.ID: {Runs: n}}}.Encode()
 	}
 	for _, c := range []struct {
 		name string
@@ -79,7 +78,7 @@ func TestOnlyTheRightAnswerEndsTheWait(t *testing.T) {
 	}{
 		{"the answer", other, answer(0, protocol.Progress{}), true},
 		{"the version of a release without sightings", other, runs(2), false},
-		{"the version of this release", other, runs(version.Latest), false},
+		{"the version of this release", other, runs(control.LatestVersion), false},
 		{"an answer to an earlier life", other, &protocol.ProgressSeen{Life: earlierLife, Seen: protocol.Sighting{Store: self.Store}}, false},
 		{"an answer to another store", other, &protocol.ProgressSeen{Life: life}, false},
 		{"no answer", other, prepare, false},

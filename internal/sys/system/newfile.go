@@ -1,4 +1,4 @@
-package newfile
+package system
 
 import (
 	"bufio"
@@ -10,12 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
-
-	"paxos/internal/sys/system"
 )
 
-// Write creates or replaces a file, and writes it through a buffer.
-func Write(path string, write func(io.Writer) error) error {
+// WriteFile creates or replaces a file, and writes it through a buffer.
+func WriteFile(path string, write func(io.Writer) error) error {
 	f, err := os.Create(path)
 	if err != nil {
 		return err
@@ -27,17 +25,18 @@ func Write(path string, write func(io.Writer) error) error {
 	return nil
 }
 
-// File is a file that is written under a temporary name, in the directory of its final one.
-type File struct {
+// PartialFile is a file that is written under a temporary name, in the directory of its final one. It gets
+// that name only when it is complete, and never replaces another file, also on file systems without hard links.
+type PartialFile struct {
 	*os.File
 	path     string
 	moves    []move
 	complete bool // complete: Close must not remove it
 }
 
-// Create creates a file that Commit will rename to
+// CreatePartial creates a file that Commit will rename to
 // path. The error wraps fs.ErrExist if path exists.
-func Create(path string) (*File, error) {
+func CreatePartial(path string) (*PartialFile, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return nil, &existsError{path}
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -47,7 +46,7 @@ func Create(path string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &File{File: f, path: path, moves: moves}, nil
+	return &PartialFile{File: f, path: path, moves: moves}, nil
 }
 
 // existsError is returned when the final name exists.
@@ -61,7 +60,7 @@ func (e *existsError) Unwrap() error { return fs.ErrExist }
 
 // Commit makes the file durable and gives it its final name. If the rename
 // fails, the complete file keeps its temporary name, which the error contains.
-func (f *File) Commit() error {
+func (f *PartialFile) Commit() error {
 	if err := f.Sync(); err != nil {
 		return err
 	}
@@ -77,13 +76,13 @@ func (f *File) Commit() error {
 
 // MarkIncomplete adds ".incomplete" to the final name, and returns that name. It is for a
 // file that is worth keeping, but must not be taken for the one that was requested.
-func (f *File) MarkIncomplete() string {
+func (f *PartialFile) MarkIncomplete() string {
 	f.path += ".incomplete"
 	return f.path
 }
 
 // Close closes the file, and removes it unless Commit has completed it.
-func (f *File) Close() error {
+func (f *PartialFile) Close() error {
 	err := f.File.Close()
 	if !f.complete {
 		err = errors.Join(err, os.Remove(f.Name()))
@@ -98,7 +97,7 @@ type move func(from, to string) error
 // NFS has no RENAME_NOREPLACE, and some network and FUSE file systems have neither.
 var moves = []move{renameNew, link, reserve}
 
-func (f *File) rename() (err error) {
+func (f *PartialFile) rename() (err error) {
 	for _, m := range f.moves {
 		if err = m(f.Name(), f.path); err == nil || !unsupported(err) {
 			return err
@@ -114,7 +113,7 @@ func unsupported(err error) bool {
 }
 
 func renameNew(from, to string) error {
-	if err := system.RenameNew(from, to); err != nil {
+	if err := RenameNew(from, to); err != nil {
 		return &os.LinkError{Op: "rename", Old: from, New: to, Err: err}
 	}
 	return nil

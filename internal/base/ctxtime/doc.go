@@ -1,2 +1,0 @@
-// Package ctxtime has a sleep that a context can end.
-package ctxtime
