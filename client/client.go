@@ -56,7 +56,7 @@ func New(cfg Config) *Client {
 		rng:        rand.New(rand.NewPCG(cfg.Seed, 0)),
 		block:      newArena(cfg.WindowBytes),
 		congestion: cfg.WindowBytes,
-		timer:      rtt.Timer{Least: cfg.RetransmitMin, Most: cfg.RetransmitMax, Reliable: cfg.Reliable},
+		timer:      rtt.Timer{Least: cfg.retransmitMin, Most: cfg.retransmitMax, Reliable: cfg.Reliable},
 		path:       rtt.Path{Slack: pathSlack},
 	}
 }

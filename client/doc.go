@@ -28,7 +28,7 @@
 // Without [Config.Reliable], the window follows what the link delivers (rtt.Path), so a slow link is not flooded.
 //
 // An Ack covers all commands up to its number. If the oldest run is not acknowledged in time (a
-// smoothed round trip, at least RetransmitMin), it is sent again, followed by all other late runs
+// smoothed round trip, at least 8 ms), it is sent again, followed by all other late runs
 // in bursts. Consecutive small runs are contiguous in memory and are sent as one. After several
 // timeouts there is probably no leader: the client then sends one datagram at a time, at
 // increasing intervals, until the next leader answers or sends a Heartbeat. Either ends the back-off.

@@ -34,7 +34,7 @@ func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 		c.repeatAll(now, out)
 		return
 	}
-	if now.Sub(c.probe.At) >= c.cfg.RetransmitMin {
+	if now.Sub(c.probe.At) >= c.cfg.retransmitMin {
 		c.sendProbe(now, out)
 	}
 	end := c.repeatable()
@@ -57,15 +57,15 @@ func (c *Client) repeat(now protocol.Time, out *protocol.Output) {
 	c.repeated += uint64(sent)
 	// In a large window, the first copies are late before the last ones are sent. Without answers, that must end.
 	silence := now.Sub(max(c.ackedAt, c.runs.at(0).firstAt))
-	if limit == burst && sent >= burst && i < end && silence < c.timer.Wait(0)+c.cfg.RetransmitMax {
+	if limit == burst && sent >= burst && i < end && silence < c.timer.Wait(0)+c.cfg.retransmitMax {
 		c.tries-- // still the same timeout
-		c.nextBurstAt = now.Add(c.cfg.RetransmitMin / 8)
+		c.nextBurstAt = now.Add(c.cfg.retransmitMin / 8)
 		c.dueAt = c.nextBurstAt
 		return
 	}
 	c.arm(now)
 	if c.dueAt <= now {
-		c.dueAt = now.Add(c.cfg.RetransmitMin / 8)
+		c.dueAt = now.Add(c.cfg.retransmitMin / 8)
 	}
 	c.dueAt = now.Add(c.jitter(c.dueAt.Sub(now)))
 }

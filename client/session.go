@@ -14,7 +14,7 @@ const reopenAfter = time.Second
 
 func (c *Client) sendOpen(now protocol.Time, out *protocol.Output) {
 	c.tries++
-	c.dueAt = now.Add(c.jitter(rtt.Insist(c.cfg.RetransmitMin, c.cfg.RetransmitMax, c.tries)))
+	c.dueAt = now.Add(c.jitter(rtt.Insist(c.cfg.retransmitMin, c.cfg.retransmitMax, c.tries)))
 	out.Send(protocol.GroupProposers, &protocol.Open{Nonce: c.cfg.Nonce})
 }
 

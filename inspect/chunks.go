@@ -24,8 +24,8 @@ type Chunk struct {
 	data []byte
 }
 
-// Raw appends the chunk's entries to dst, encoded as in protocol.Run.
-func (c *Chunk) Raw(dst []byte) ([]byte, error) { return list.DecodeChunk(dst, c.data) }
+// raw appends the chunk's entries to dst, encoded as in protocol.Run.
+func (c *Chunk) raw(dst []byte) ([]byte, error) { return list.DecodeChunk(dst, c.data) }
 
 // batchBytes is the size at which a batch of chunks ends. Each batch costs a search and a check of the view.
 const batchBytes = 1 << 20

@@ -41,7 +41,7 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 			return errEnough
 		}
 		var err error
-		if raw, err = c.Raw(raw[:0]); err != nil {
+		if raw, err = c.raw(raw[:0]); err != nil {
 			f.reportDatabase(-1, "chunk %d: %v", c.Number, err)
 			return nil
 		}

@@ -78,7 +78,7 @@ const (
 // Process returns whether the folder's process runs, or how it has ended.
 func (f *Folder) Process() Process {
 	switch s := f.State(); {
-	case f.Running():
+	case f.running():
 		return ProcessRunning
 	case f.first.inUse():
 		return ProcessSilent

@@ -172,5 +172,5 @@ func (f *Folder) user() string {
 	return fmt.Sprintf("process %d", f.first.lockHolderID)
 }
 
-// Running reports whether a running process has pinned the view that is read.
-func (f *Folder) Running() bool { return f.first.host != nil }
+// running reports whether a running process has pinned the view that is read.
+func (f *Folder) running() bool { return f.first.host != nil }

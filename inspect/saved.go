@@ -20,7 +20,7 @@ func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
 		if f.first.verdict.Interrupted() { // the files may be those of two stores
 			return f.first.verdict.Err
 		}
-		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, Want: f.first.identity, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.Running()})
+		saved, err = storage.OpenSaved(storage.Options{Dir: f.dir, Want: f.first.identity, FS: regularFiles{}, OpenDB: f.openDB, Pinned: f.running()})
 		return err
 	})
 	if err = cmp.Or(f.Err(), err); err != nil {
@@ -32,7 +32,7 @@ func (f *Folder) OpenSaved() (saved *storage.Saved, err error) {
 // openDB is a kv.Opener for the folder's database.
 func (f *Folder) openDB(path string, _ bool) (kv.DB, error) {
 	switch {
-	case !f.reading, f.Running() && f.first.hasMeta: // it is opened again after damage, or its process has checked it
+	case !f.reading, f.running() && f.first.hasMeta: // it is opened again after damage, or its process has checked it
 		return pinnedDB{f}, nil
 	case f.first.reader != nil: // a repair must not call a store usable that a start would refuse
 		return pinnedDB{f}, kv.CheckPages(path, f.first.reader, f.first.file.Size())

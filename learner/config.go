@@ -16,11 +16,11 @@ type Config struct {
 	Pins   *protocol.StoreBindings // the table shared by the cores of this process; nil: a new one
 	Peers  []protocol.Peer         // the processes to ask, usually the acceptors; Self is ignored
 
-	// AskDelay is how long after the last delivery a peer is asked for instances
+	// askDelay is how long after the last delivery a peer is asked for instances
 	// that are known to be decided; default 3 ms. It doubles with each request, up to
-	// MaxAskDelay, default 100 ms, and is reset by every delivery. For instances
-	// that are only known to be proposed, the wait is MaxAskDelay.
-	AskDelay, MaxAskDelay time.Duration
+	// maxAskDelay, default 100 ms, and is reset by every delivery. For instances
+	// that are only known to be proposed, the wait is maxAskDelay.
+	askDelay, maxAskDelay time.Duration
 	// MaxAhead is the maximum number of undelivered instances that are recorded; default 16,384.
 	MaxAhead int
 	// MaxHeldBytes limits the undelivered values, in bytes; default 8 MiB.
@@ -43,8 +43,8 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	c.AskDelay = cmp.Or(c.AskDelay, 3*time.Millisecond)
-	c.MaxAskDelay = cmp.Or(c.MaxAskDelay, 100*time.Millisecond)
+	c.askDelay = cmp.Or(c.askDelay, 3*time.Millisecond)
+	c.maxAskDelay = cmp.Or(c.maxAskDelay, 100*time.Millisecond)
 	c.MaxAhead = cmp.Or(c.MaxAhead, 1<<14)
 	c.MaxHeldBytes = cmp.Or(c.MaxHeldBytes, 8<<20)
 	c.ReplyBytes = cmp.Or(c.ReplyBytes, 48<<10)

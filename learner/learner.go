@@ -160,10 +160,6 @@ func (l *Learner) PerRequest() protocol.Instance {
 	return protocol.Instance(l.instancesIn(l.mostAsked()))
 }
 
-// Pins returns the known bindings in ascending order,
-// for a checkpoint. The caller must not modify them.
-func (l *Learner) Pins() []protocol.StoreBinding { return l.bindings.List() }
-
 // Stats returns the counters.
 func (l *Learner) Stats() Stats {
 	s := l.stats

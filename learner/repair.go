@@ -9,7 +9,7 @@ import (
 	"paxos/protocol"
 )
 
-// A learner that knows of later instances and has delivered nothing for Config.AskDelay asks one
+// A learner that knows of later instances and has delivered nothing for askDelay asks one
 // peer for the missing ones, as many as the answer may occupy in the learner's socket buffer
 // (Config.ReplyBytes). When the answer is complete, it immediately asks for the next batch.
 // Otherwise it waits twice as long and asks the next peer. A peer that has the instance neither
@@ -63,7 +63,7 @@ type repair struct {
 }
 
 func (r *repair) start(l *Learner) {
-	r.timer = rtt.Timer{Least: l.cfg.AskDelay, Most: l.cfg.MaxAskDelay}
+	r.timer = rtt.Timer{Least: l.cfg.askDelay, Most: l.cfg.maxAskDelay}
 	r.path = rtt.Path{Slack: rtt.CatchUpSlack}
 	r.need = l.next
 	r.contacts = map[protocol.Peer]contact{}
@@ -157,14 +157,14 @@ func (r *repair) exhausted(l *Learner) bool {
 // peer can answer yet, and the next CommitMark will report its decision.
 func (r *repair) setTimer(l *Learner, now protocol.Time) {
 	r.known = r.need <= r.wanted(l, now)
-	delay := rtt.BackOff(l.cfg.AskDelay, l.cfg.MaxAskDelay, r.tries)
+	delay := rtt.BackOff(l.cfg.askDelay, l.cfg.maxAskDelay, r.tries)
 	if !r.known || r.request.open && l.cfg.Reliable {
-		delay = l.cfg.MaxAskDelay
+		delay = l.cfg.maxAskDelay
 	}
 	if r.request.open {
 		delay = max(delay, r.timer.Wait(r.tries))
 	} else if r.listens() {
-		delay += time.Duration(l.rand.Int64N(int64(4 * min(r.timer.Wait(0), l.cfg.MaxAskDelay))))
+		delay += time.Duration(l.rand.Int64N(int64(4 * min(r.timer.Wait(0), l.cfg.maxAskDelay))))
 	}
 	r.armed = true
 	r.at = now.Add(delay)
@@ -213,7 +213,7 @@ func (r *repair) ask(l *Learner, now protocol.Time, out *protocol.Output) {
 	if r.request.open {
 		r.timer.Missed()
 	}
-	unanswered := r.request.open && (r.tries > 1 || now.Sub(r.request.heardAt) >= l.cfg.MaxAskDelay)
+	unanswered := r.request.open && (r.tries > 1 || now.Sub(r.request.heardAt) >= l.cfg.maxAskDelay)
 	r.request = request{to: target, first: r.need, open: true, repeated: r.request.open, sentAt: now, heardAt: now}
 	bytes := min(l.mostAsked(), max(r.path.Window(), leastReply, 2*l.cfg.PageBytes))
 	if r.timer.Congested() || unanswered { // the earlier answers may be queued

@@ -156,7 +156,7 @@ func TestALearnerUnderLossDoesNotWaitForASlowSync(t *testing.T) {
 	for range 100 {
 		l.hear(l.asked(), &protocol.Ping{At: l.now, Answer: true})
 	}
-	if l.pass(10); l.repair.timer.Wait(0) != l.cfg.AskDelay {
+	if l.pass(10); l.repair.timer.Wait(0) != l.cfg.askDelay {
 		t.Errorf("the wait is %v", l.repair.timer.Wait(0))
 	}
 }

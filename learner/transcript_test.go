@@ -108,7 +108,7 @@ func (s *script) state() string {
 	}
 	return fmt.Sprintf("next %d, watermark %d, held %d, cached %d from %d, behind %t (%s %d, trim %d)\n", s.l.Next(),
 		s.l.Watermark(), st.HeldBytes, st.CacheBytes, s.l.recent.first, behind, peer.Role, peer.ID, trim) +
-		fmt.Sprintf("pins %v%s\n", s.l.Pins(), conflicts)
+		fmt.Sprintf("pins %v%s\n", s.l.bindings.List(), conflicts)
 }
 
 func message(d *datadriven.TestData) (protocol.Sender, protocol.Message) {

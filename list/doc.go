@@ -1,4 +1,4 @@
-// Package list implements the replicated list. It is a [Machine]: a state machine that
+// Package list implements the replicated list. Its [State] is a state machine that
 // applies one decided value after another and reaches the same state, byte for byte, on
 // every replica.
 //
@@ -12,7 +12,6 @@
 //
 // # Files
 //
-//	machine.go  the interface of a replicated state machine
 //	state.go    State and Apply: start reading here
 //	session.go  the sessions, by id and by nonce, and their order of eviction
 //	members.go  the members of the cluster, and their changes

@@ -18,7 +18,7 @@ func BenchmarkAdmitFlushApply(b *testing.B) {
 	for _, valueBytes := range []int{1400, 8 << 10, 60 << 10} {
 		b.Run(fmt.Sprintf("%dB", valueBytes), func(b *testing.B) {
 			s := &benchSessions{}
-			p := leader3(b, Config{ValueBytes: valueBytes, WindowBytes: 1 << 20, Pipeline: 1000}, s)
+			p := leader3(b, Config{ValueBytes: valueBytes, WindowBytes: 1 << 20, pipeline: 1000}, s)
 			bench := benchRound{p: p, s: s}
 			bench.template = makeRun(1, 1, 64, 64)
 			b.ReportAllocs()

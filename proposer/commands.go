@@ -31,7 +31,7 @@ func (p *Proposer) onSubmit(run protocol.Run) {
 
 // proposeQueued packs admitted commands into values, which grow with the load. A value is
 // proposed at once if nothing is in flight, or if it is full. Otherwise it waits while
-// Pipeline values are in flight, or while it is small compared to the last one: the values
+// pipeline values are in flight, or while it is small compared to the last one: the values
 // in flight will be decided soon, and one large value costs less than many small ones. It
 // does not wait for a long round trip, though: see rtt.Pace. The remainder after a full value goes with it if the window has space, and so needs
 // no round trip and no sync of its own.
@@ -41,7 +41,7 @@ func (p *Proposer) proposeQueued(now protocol.Time, out *protocol.Output) {
 	full := l.timer.MessageBytes(l.congestion, p.cfg.ValueBytes)
 	for first := true; p.admitting() && l.next > l.recoverEnd && p.hasCommands(); first = false {
 		size := min(p.admit.QueuedBytes(), full)
-		pipelineFull := l.inFlight >= p.cfg.Pipeline
+		pipelineFull := l.inFlight >= p.cfg.pipeline
 		small := 2*size < l.lastSize
 		waits := first && l.inFlight > 0 && size < full && (pipelineFull || small)
 		if until := l.lastAt.Add(l.pace()); waits && now < until {

@@ -22,8 +22,8 @@ const DefaultHeartbeat = 50 * time.Millisecond
 // and ends at the last one proposed. A leader stalls when it decides nothing despite pending work,
 // or when its acceptors learn no decisions. Commands that do not fit a value are dropped.
 //
-// Where disks or links are slow, candidates and leaders wait longer than ElectionMin,
-// ElectionMax and StallTimeout, for up to 30 s.
+// Where disks or links are slow, candidates and leaders wait longer than ElectionMin and
+// ElectionMax, for up to 30 s. So does a leader that has stalled, which otherwise steps down after 3 s.
 type Config struct {
 	Self        protocol.Sender
 	Quorum      protocol.Quorum         // the voters, until Configure is called
@@ -44,16 +44,16 @@ type Config struct {
 	Heartbeat     time.Duration // interval between a leader's heartbeats; 50 ms, or half of ElectionMin if that is less
 	ElectionMin   time.Duration // shortest silence after which a follower runs for leader; 500 ms
 	ElectionMax   time.Duration // longest; a leader without a majority steps down after it; 800 ms, or ElectionMin if that is more
-	StartupMax    time.Duration // longest wait before a process's first candidacy; 60 ms
-	RetransmitMin time.Duration // shortest wait before a retransmission; 8 ms
-	RetransmitMax time.Duration // longest; 160 ms, or RetransmitMin if that is more
-	StallTimeout  time.Duration // a leader that has stalled for this long steps down; 3 s
-	MismatchEvery time.Duration // interval of StoreMismatch messages about one acceptor; 1 s
+	startupMax    time.Duration // longest wait before a process's first candidacy; 60 ms
+	retransmitMin time.Duration // shortest wait before a retransmission; 8 ms
+	retransmitMax time.Duration // longest; 160 ms, or retransmitMin if that is more
+	stallTimeout  time.Duration // a leader that has stalled for this long steps down; 3 s
+	mismatchEvery time.Duration // interval of StoreMismatch messages about one acceptor; 1 s
 
 	ValueBytes      int // maximum size of a value, up to protocol.MaxValue; 8 KiB
 	WindowBytes     int // maximum size of the Accepts in flight, but at least one value; 128 KiB
-	WindowInstances int // maximum number of instances in the window; 128, which is the limit
-	Pipeline        int // with this many values in flight, a value that is not full waits, unless it goes with a full one; 2
+	windowInstances int // maximum number of instances in the window; 128, which is the limit
+	pipeline        int // with this many values in flight, a value that is not full waits, unless it goes with a full one; 2
 	QueueBytes      int // maximum size of the commands that wait for the window; 4 MiB
 }
 
@@ -70,15 +70,15 @@ func (c Config) withDefaults() Config {
 	c.ElectionMin = cmp.Or(c.ElectionMin, 500*time.Millisecond)
 	c.Heartbeat = cmp.Or(c.Heartbeat, min(DefaultHeartbeat, max(c.ElectionMin/2, 1)))
 	c.ElectionMax = cmp.Or(c.ElectionMax, max(800*time.Millisecond, c.ElectionMin))
-	c.StartupMax = cmp.Or(c.StartupMax, 60*time.Millisecond)
-	c.RetransmitMin = cmp.Or(c.RetransmitMin, 8*time.Millisecond)
-	c.RetransmitMax = cmp.Or(c.RetransmitMax, max(160*time.Millisecond, c.RetransmitMin))
-	c.StallTimeout = cmp.Or(c.StallTimeout, 3*time.Second)
-	c.MismatchEvery = cmp.Or(c.MismatchEvery, time.Second)
+	c.startupMax = cmp.Or(c.startupMax, 60*time.Millisecond)
+	c.retransmitMin = cmp.Or(c.retransmitMin, 8*time.Millisecond)
+	c.retransmitMax = cmp.Or(c.retransmitMax, max(160*time.Millisecond, c.retransmitMin))
+	c.stallTimeout = cmp.Or(c.stallTimeout, 3*time.Second)
+	c.mismatchEvery = cmp.Or(c.mismatchEvery, time.Second)
 	c.ValueBytes = cmp.Or(c.ValueBytes, 8<<10)
 	c.WindowBytes = cmp.Or(c.WindowBytes, 128<<10)
-	c.WindowInstances = cmp.Or(c.WindowInstances, 128)
-	c.Pipeline = cmp.Or(c.Pipeline, 2)
+	c.windowInstances = cmp.Or(c.windowInstances, 128)
+	c.pipeline = cmp.Or(c.pipeline, 2)
 	c.QueueBytes = cmp.Or(c.QueueBytes, 4<<20)
 	c.check()
 	return c
@@ -89,10 +89,10 @@ func (c Config) check() {
 	switch {
 	case !c.Self.ID.Valid() || c.Quorum.Size() == 0:
 		panic("proposer: config without its own id or without acceptors")
-	case c.ElectionMax < c.ElectionMin || c.RetransmitMax < c.RetransmitMin || c.ElectionMin < c.Heartbeat:
+	case c.ElectionMax < c.ElectionMin || c.retransmitMax < c.retransmitMin || c.ElectionMin < c.Heartbeat:
 		panic(fmt.Sprintf("proposer: config with times in the wrong order: %+v", c))
-	case c.WindowInstances < 1 || c.WindowInstances > protocol.Alpha/2:
-		panic(fmt.Sprintf("proposer: %d instances in flight: want 1 to %d (rule 13)", c.WindowInstances, protocol.Alpha/2))
+	case c.windowInstances < 1 || c.windowInstances > protocol.Alpha/2:
+		panic(fmt.Sprintf("proposer: %d instances in flight: want 1 to %d (rule 13)", c.windowInstances, protocol.Alpha/2))
 	case c.ValueBytes < protocol.ItemOverhead+1 || c.ValueBytes > protocol.MaxValue:
 		panic(fmt.Sprintf("proposer: values of %d bytes: want %d to %d", c.ValueBytes, protocol.ItemOverhead+1, protocol.MaxValue))
 	}

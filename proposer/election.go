@@ -53,7 +53,7 @@ func (p *Proposer) sendPreVote(now protocol.Time, out *protocol.Output) {
 	}
 	out.Send(protocol.GroupAcceptors, &protocol.PreVote{Round: e.round})
 	e.attempts++
-	wait := rtt.Insist(p.cfg.RetransmitMin, p.cfg.RetransmitMax, e.attempts)
+	wait := rtt.Insist(p.cfg.retransmitMin, p.cfg.retransmitMax, e.attempts)
 	e.resendAt = now.Add(wait + p.jitter(0, wait/4))
 }
 

@@ -13,7 +13,7 @@ func TestAClusterIsSettledWhenAllHaveAnsweredInThisLeadership(t *testing.T) {
 		for _, a := range acceptors {
 			p.Step(0, storeOf(a), &protocol.HeartbeatAck{Ballot: p.Ballot(), Round: p.lead.reads.round}, new(protocol.Output))
 		}
-		if _, got := p.Idle(); got != settled {
+		if _, got := p.IdleWithout(func(protocol.NodeID) bool { return false }); got != settled {
 			t.Errorf("after the answers of %v: settled %v, want %v", acceptors, got, settled)
 		}
 	}

@@ -47,7 +47,7 @@ func (p *Proposer) heard(now protocol.Time) (t protocol.Tally) {
 // leader gets many of both, and its successor would get them again.
 func (p *Proposer) hearBacklog(now protocol.Time, from protocol.NodeID) {
 	l := &p.lead
-	if index := p.members.All().Index(from); p.state >= catchingUp && index >= 0 && now.Sub(l.beganAt) < p.cfg.StallTimeout {
+	if index := p.members.All().Index(from); p.state >= catchingUp && index >= 0 && now.Sub(l.beganAt) < p.cfg.stallTimeout {
 		l.acceptors[index].heardAt = now
 	}
 }
@@ -124,7 +124,7 @@ func (p *Proposer) onPing(from protocol.Peer, m *protocol.Ping, out *protocol.Ou
 	out.SendTo(from, answer)
 }
 
-// acceptorsStalled reports whether no acceptor has made progress for StallTimeout, although
+// acceptorsStalled reports whether no acceptor has made progress for stallTimeout, although
 // they answer heartbeats and all of them lack decisions that the leader has.
 func (p *Proposer) acceptorsStalled(now protocol.Time) bool {
 	t := &p.lead.progress

@@ -145,7 +145,7 @@ func newLeadership(cfg Config) leadership {
 		cfg: cfg, window: newWindow(cfg),
 		acceptors: make([]acceptorState, cfg.Quorum.Size()),
 	}
-	l.slots.Cover(0, 0, cfg.WindowInstances)
+	l.slots.Cover(0, 0, cfg.windowInstances)
 	l.slowest.before.Cover(0, 0, 1<<10)
 	return l
 }

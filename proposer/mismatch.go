@@ -69,7 +69,7 @@ func (t *bindingTable) List() []protocol.StoreBinding {
 func newBindings(cfg Config, restored Restored) bindings {
 	return bindings{
 		all:         cfg.Quorum,
-		reportEvery: protocol.Time(cfg.MismatchEvery),
+		reportEvery: protocol.Time(cfg.mismatchEvery),
 		table:       bindingTable{StoreBindings: cfg.Pins.With(restored.Pins)},
 		reportedAt:  make([]protocol.Time, cfg.Quorum.Size()),
 	}

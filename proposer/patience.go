@@ -77,5 +77,5 @@ func (p *Proposer) silenceTimeout() time.Duration {
 // stallTimeout returns how long a leader waits for progress. A vote may wait for
 // the sync before its own, and for a checkpoint.
 func (l *leadership) stallTimeout() time.Duration {
-	return extended(l.cfg.StallTimeout, 4*l.latency.accept)
+	return extended(l.cfg.stallTimeout, 4*l.latency.accept)
 }

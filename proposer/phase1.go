@@ -54,7 +54,7 @@ func (p *Proposer) resendPrepare(now protocol.Time, out *protocol.Output) {
 	f := &p.phase1
 	f.attempts++
 	p.preparedAt = now
-	f.resendAt = now.Add(rtt.Insist(p.pageWait, max(p.pageWait, p.cfg.RetransmitMax), f.attempts))
+	f.resendAt = now.Add(rtt.Insist(p.pageWait, max(p.pageWait, p.cfg.retransmitMax), f.attempts))
 	if !f.roundDurable || f.founding { // acceptors that hear no candidate would elect another one meanwhile
 		// Rule 3: a repeated Prepare also waits for the record of its round.
 		out.PersistOne(nil, protocol.GroupAcceptors, p.prepare(firstPage, 0))
@@ -170,7 +170,7 @@ func (c *Config) leastPageWait() time.Duration {
 	if c.Reliable {
 		return c.Heartbeat
 	}
-	return c.RetransmitMin
+	return c.retransmitMin
 }
 
 // waitLongerForPages doubles the wait before a Prepare is repeated. A Prepare is small, but its answer

@@ -13,7 +13,7 @@ import (
 func (p *Proposer) canPropose(cost int) bool {
 	l := &p.lead
 	begin := min(l.first, p.applied+1)
-	inWindow := l.next < begin+protocol.Instance(l.cfg.WindowInstances) && l.window.fits(cost)
+	inWindow := l.next < begin+protocol.Instance(l.cfg.windowInstances) && l.window.fits(cost)
 	return inWindow && p.members.Decides(p.promisers(), l.next)
 }
 
@@ -187,7 +187,7 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 	budget := 0
 	timeout := l.timer.Wait(0)
 	tail := max(l.first, l.lastSettled+1)
-	stuck := now.Sub(l.progressAt) >= p.cfg.RetransmitMax
+	stuck := now.Sub(l.progressAt) >= p.cfg.retransmitMax
 	for i := l.first; i < l.next; i++ {
 		s := l.slot(i)
 		due := s.lastAt.Add(l.wait(s.timeouts))
@@ -202,7 +202,7 @@ func (p *Proposer) retransmit(now protocol.Time, out *protocol.Output) {
 		case i >= tail && !probe:
 			l.arm(now.Add(timeout))
 		case budget > 0 && budget+s.cost > l.congestion:
-			l.arm(now.Add(p.cfg.RetransmitMin / 4)) // the rest after a short pause
+			l.arm(now.Add(p.cfg.retransmitMin / 4)) // the rest after a short pause
 			return
 		default:
 			l.timer.Expired()

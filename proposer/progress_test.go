@@ -106,7 +106,7 @@ func TestAHealthyClusterKeepsItsLeader(t *testing.T) {
 // TestSilenceIsNotIgnorance checks that an acceptor is not assumed
 // to lack anything because it does not report its progress.
 func TestSilenceIsNotIgnorance(t *testing.T) {
-	p := leader3(t, Config{StallTimeout: time.Second}, newListModel())
+	p := leader3(t, Config{stallTimeout: time.Second}, newListModel())
 	p.lead.first, p.lead.next, p.applied = 9, 9, 8
 	var now protocol.Time
 	for range 50 {
@@ -172,7 +172,7 @@ func acceptAll(p *Proposer, i protocol.Instance, out *protocol.Output) {
 // stalled if nothing was settled, trimmed or applied within the timeout.
 func TestProgressIsWhatMoves(t *testing.T) {
 	d := newDriver(t, 1000)
-	d.p.lead.cfg.StallTimeout = time.Second
+	d.p.lead.cfg.stallTimeout = time.Second
 	d.list.last[1] = 0
 	var out protocol.Output
 	for i := 1; i <= 2; i++ {
@@ -210,7 +210,7 @@ func TestProgressIsWhatMoves(t *testing.T) {
 
 // TestWhatIsSettledIsLetGo checks that neither settled values nor skipped votes stay in memory.
 func TestWhatIsSettledIsLetGo(t *testing.T) {
-	p := preparing3(t, Config{WindowInstances: 2}, newListModel())
+	p := preparing3(t, Config{windowInstances: 2}, newListModel())
 	var out protocol.Output
 	var votes []protocol.Vote
 	for i := protocol.Instance(1); i <= 5; i++ {

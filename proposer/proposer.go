@@ -227,14 +227,10 @@ func (p *Proposer) Stats() Stats {
 	return s
 }
 
-// Idle reports whether this proposer has nothing to do but to send or await heartbeats. settled
+// IdleWithout reports whether this proposer has nothing to do but to send or await heartbeats. settled
 // means that it leads, and that all acceptors have applied everything and answered the last
 // heartbeat, so that no message between them and this proposer is in flight. See also Answered.
-func (p *Proposer) Idle() (idle, settled bool) {
-	return p.IdleWithout(func(protocol.NodeID) bool { return false })
-}
-
-// IdleWithout is Idle, but ignores absent acceptors if the others are a majority.
+// It ignores absent acceptors if the others are a majority.
 func (p *Proposer) IdleWithout(absent func(protocol.NodeID) bool) (idle, settled bool) {
 	if p.state != leading {
 		return p.state == standby && !p.election.leader.IsZero(), false

@@ -64,7 +64,7 @@ func (p *Proposer) sendOnce(now protocol.Time, i protocol.Instance, out *protoco
 // patience returns how long an open instance may wait while the leader makes no progress.
 func (l *leadership) patience(s *slot) time.Duration {
 	if s.spared != 0 {
-		return l.timer.Timeout(l.cfg.RetransmitMax, rtt.LastResort)
+		return l.timer.Timeout(l.cfg.retransmitMax, rtt.LastResort)
 	}
 	return l.timer.Wait(s.timeouts)
 }

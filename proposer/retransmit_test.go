@@ -85,7 +85,7 @@ func TestALostWindowIsRepeatedAsSoonAsItsEndIsAnswered(t *testing.T) {
 		r.step()
 		r.answer(len(r.queue))
 	}
-	for end := r.now.Add(2 * r.p.cfg.RetransmitMin); r.now < end; {
+	for end := r.now.Add(2 * r.p.cfg.retransmitMin); r.now < end; {
 		r.step()
 		r.answer(len(r.queue))
 	}

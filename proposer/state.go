@@ -110,7 +110,7 @@ func (p *Proposer) isOwn(b protocol.Ballot) bool {
 func (p *Proposer) start(now protocol.Time) {
 	if !p.started {
 		p.started = true
-		p.election.timeoutAt = now.Add(p.jitter(0, p.cfg.StartupMax))
+		p.election.timeoutAt = now.Add(p.jitter(0, p.cfg.startupMax))
 	}
 }
 

@@ -144,7 +144,7 @@ func (tr *script) create(t *testing.T) {
 	tr.list = newListModel()
 	tr.p = New(Config{
 		Self: protocol.Sender{Peer: protocol.Peer{Role: tr.role(), ID: 1}}, Quorum: q, Incarnation: args.Incarnation,
-		Seed: 1, ValueBytes: max(tr.num("bytes"), 200), WindowInstances: 4, WindowBytes: 4000, Priority: uint32(tr.num("priority")),
+		Seed: 1, ValueBytes: max(tr.num("bytes"), 200), windowInstances: 4, WindowBytes: 4000, Priority: uint32(tr.num("priority")),
 		AwaitFounders: tr.d.HasArg("founders"),
 	}, Restored{Round: uint64(tr.num("round")), Applied: protocol.Instance(tr.num("applied")), Pins: args.Bindings(tr.d)}, tr.list)
 }

@@ -44,7 +44,7 @@ func (p *Proposer) onTransfer(now protocol.Time, from protocol.NodeID, m *protoc
 	case p.cfg.Self.ID:
 		p.runForLeader(now, out)
 	case 0:
-		p.standBy(now, p.jitter(0, p.cfg.StartupMax))
+		p.standBy(now, p.jitter(0, p.cfg.startupMax))
 	default:
 		if p.state != standby {
 			p.standBy(now, p.electionTimeout())

@@ -37,7 +37,7 @@ const shortPathBytes = 1 << 20
 func newWindow(cfg Config) window {
 	one := cfg.ValueBytes + protocol.AcceptOverhead + protocol.FrameOverhead
 	w := window{valueCost: one, maxBytes: max(cfg.WindowBytes, one)}
-	w.timer = rtt.Timer{Least: cfg.RetransmitMin, Most: cfg.RetransmitMax, Reliable: cfg.Reliable}
+	w.timer = rtt.Timer{Least: cfg.retransmitMin, Most: cfg.retransmitMax, Reliable: cfg.Reliable}
 	w.allowed = w.maxBytes
 	w.adjust()
 	return w

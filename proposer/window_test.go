@@ -106,7 +106,7 @@ func TestBytesInFlightStayInTheWindow(t *testing.T) {
 func TestTimeoutFollowsTheRoundTrips(t *testing.T) {
 	cfg := windowConfig(t)
 	r := newWindow(cfg)
-	if got := r.timer.Wait(0); got != cfg.RetransmitMin {
+	if got := r.timer.Wait(0); got != cfg.retransmitMin {
 		t.Fatalf("without a sample: %v", got)
 	}
 	for range 200 {
@@ -115,7 +115,7 @@ func TestTimeoutFollowsTheRoundTrips(t *testing.T) {
 	if got := r.timer.Wait(0); got < 30*time.Millisecond || got > 40*time.Millisecond {
 		t.Fatalf("after steady answers in 30 ms: %v", got)
 	}
-	if got := r.timer.Wait(40); got != cfg.RetransmitMax {
+	if got := r.timer.Wait(40); got != cfg.retransmitMax {
 		t.Fatalf("after many tries: %v", got)
 	}
 }

@@ -2,14 +2,9 @@ package protocol
 
 import (
 	"encoding/binary"
-
-	"paxos/internal/base/crc"
 )
 
 // Integers are little-endian with a fixed width, or uvarints; see each encoder.
-
-// Castagnoli is the CRC-32C table for the checksums of datagrams and stored data.
-var Castagnoli = crc.Table
 
 // reader consumes fields from the front of a byte slice. After the
 // first missing or malformed field, failed is set and all reads

@@ -21,8 +21,8 @@ import (
 //	28  .. body
 //	..  4  CRC-32C of all preceding bytes
 const (
-	// Version is the version of the wire format.
-	Version = 2
+	// wireVersion is the version of the wire format.
+	wireVersion = 2
 	// FrameOverhead is the size of a datagram without its body, in bytes.
 	FrameOverhead = headerSize + sumSize
 
@@ -44,7 +44,7 @@ var (
 // AppendMessage appends m to b, encoded as a datagram from the given sender.
 func AppendMessage(b []byte, cluster ClusterID, from Sender, m Message) []byte {
 	start := len(b)
-	b = append(b, magic0, magic1, Version, byte(m.Type()))
+	b = append(b, magic0, magic1, wireVersion, byte(m.Type()))
 	b = appendU64(b, uint64(cluster))
 	b = append(b, byte(from.Role), 0, 0, 0)
 	b = appendU32(b, uint32(from.ID))
@@ -81,7 +81,7 @@ func DecodeMessage(cluster ClusterID, data []byte) (Sender, Message, error) {
 // PeekCluster returns the cluster that a datagram is for, without verifying
 // it, or 0 if it is not a datagram of this version.
 func PeekCluster(data []byte) ClusterID {
-	if len(data) < FrameOverhead || data[0] != magic0 || data[1] != magic1 || data[2] != Version {
+	if len(data) < FrameOverhead || data[0] != magic0 || data[1] != magic1 || data[2] != wireVersion {
 		return 0
 	}
 	return ClusterID(binary.LittleEndian.Uint64(data[4:]))
@@ -94,8 +94,8 @@ func Peek(cluster ClusterID, data []byte) (Sender, MessageType, error) {
 	switch {
 	case len(data) < 4 || data[0] != magic0 || data[1] != magic1:
 		return Sender{}, 0, ErrForeign
-	case data[2] != Version:
-		return Sender{}, 0, fmt.Errorf("%w: %d, want %d", ErrVersion, data[2], Version)
+	case data[2] != wireVersion:
+		return Sender{}, 0, fmt.Errorf("%w: %d, want %d", ErrVersion, data[2], wireVersion)
 	case len(data) < FrameOverhead:
 		return Sender{}, 0, ErrTruncated
 	case ClusterID(binary.LittleEndian.Uint64(data[4:])) != cluster:

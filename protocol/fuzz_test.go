@@ -53,7 +53,7 @@ func FuzzValue(f *testing.F) {
 	f.Add([]byte(Value{}.AppendRetain(&Retain{Epoch: 1, Policy: &Retention{MaxEntries: 3}})))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		items, err := itemsOf(data)
-		if checked := Value(data).Check(); (checked == nil) != (err == nil && len(data) <= MaxValue) {
+		if checked := Value(data).check(); (checked == nil) != (err == nil && len(data) <= MaxValue) {
 			t.Fatalf("Check returned %v, the walk %v", checked, err)
 		}
 		var again Value

@@ -127,7 +127,7 @@ func TestImpossibleChangesAreRefused(t *testing.T) {
 		if c.Check() == nil {
 			t.Errorf("%s: no error", name)
 		}
-		if v := (Value{}).AppendChange(&c); !c.Settle && v.Check() == nil {
+		if v := (Value{}).AppendChange(&c); !c.Settle && v.check() == nil {
 			t.Errorf("%s: a value with it passes", name)
 		}
 	}

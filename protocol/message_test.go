@@ -9,13 +9,15 @@ import (
 	"runtime"
 	"testing"
 
+	"paxos/internal/base/crc"
+
 	"pgregory.net/rapid"
 )
 
 var testSender = Sender{Peer{RoleProposer, 3}, 99}
 
 // withChecksum appends the correct checksum to a datagram built by a test.
-func withChecksum(b []byte) []byte { return appendU32(b, crc32.Checksum(b, Castagnoli)) }
+func withChecksum(b []byte) []byte { return appendU32(b, crc32.Checksum(b, crc.Table)) }
 
 // withoutChecksum returns a datagram without its checksum, so that it can be changed.
 func withoutChecksum(m Message) []byte {
@@ -142,10 +144,10 @@ func TestWhyADatagramIsDropped(t *testing.T) {
 		want     error
 	}{
 		"nothing":              {nil, ErrForeign},
-		"three bytes":          {[]byte{magic0, magic1, Version}, ErrForeign},
+		"three bytes":          {[]byte{magic0, magic1, wireVersion}, ErrForeign},
 		"other magic":          {change(0, 'Q'), ErrForeign},
 		"other magic, second":  {change(1, 'Q'), ErrForeign},
-		"other version":        {change(2, Version+1), ErrVersion},
+		"other version":        {change(2, wireVersion+1), ErrVersion},
 		"other cluster":        {change(4, 0), ErrCluster},
 		"header without body":  {change(0, magic0)[:FrameOverhead-1], ErrTruncated},
 		"wrong checksum":       {wrong, ErrChecksum},

@@ -323,9 +323,6 @@ func (r *reader) changeItem(kind uint8) (Item, Value, error) {
 	return Item{Change: c}, r.rest, nil
 }
 
-// HasPart reports whether v has a part of a large command, before its first malformed item.
-func (v Value) HasPart() bool { return v.marks() != 0 }
-
 // marks returns the marks of all payloads in v, before its first malformed item.
 func (v Value) marks() (marks uint64) {
 	for len(v) > 0 {
@@ -338,8 +335,8 @@ func (v Value) marks() (marks uint64) {
 	return marks
 }
 
-// Check returns the first error in v, or nil.
-func (v Value) Check() error {
+// check returns the first error in v, or nil.
+func (v Value) check() error {
 	if len(v) > MaxValue {
 		return fmt.Errorf("value of %d bytes is over the limit of %d", len(v), MaxValue)
 	}

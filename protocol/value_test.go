@@ -198,8 +198,8 @@ func TestAValueWithAPartIsRecognised(t *testing.T) {
 	run := func(block []byte, count int) Run { return Run{Session: 1, First: 1, Count: count, Block: block} }
 	plain := Value{}.AppendOpen(Nonce{1}).AppendRun(run(AppendPayload(nil, make([]byte, 300)), 1))
 	with := plain.AppendRun(run(AppendPart(AppendPayload(nil, []byte("x")), []byte("part")), 2))
-	if plain.HasPart() || !with.HasPart() || (Value{9}).HasPart() {
-		t.Errorf("%t, %t, %t, want only the second one to have a part", plain.HasPart(), with.HasPart(), (Value{9}).HasPart())
+	if plain.marks() != 0 || with.marks() == 0 || (Value{9}).marks() != 0 {
+		t.Errorf("the marks are %x, %x, %x; want only the second value to have one", plain.marks(), with.marks(), (Value{9}).marks())
 	}
 }
 
@@ -219,7 +219,7 @@ func TestRandomValuesGiveTheirItemsBack(t *testing.T) {
 				t.Fatalf("item of %d bytes takes %d", len(item.Run.Block), len(v)-before)
 			}
 		}
-		if got, err := itemsOf(v); err != nil || !slices.EqualFunc(got, items, func(a, b Item) bool { return reflect.DeepEqual(a, b) }) || v.Check() != nil {
+		if got, err := itemsOf(v); err != nil || !slices.EqualFunc(got, items, func(a, b Item) bool { return reflect.DeepEqual(a, b) }) || v.check() != nil {
 			t.Fatalf("items %+v (%v), want %+v", got, err, items)
 		}
 	})
@@ -253,7 +253,7 @@ func TestValuesThatMakeNoSense(t *testing.T) {
 	good := Value{}.AppendOpen(Nonce{1}).AppendRun(Run{Session: 1, First: 1, Count: 2, Block: []byte{1, 'x', 0}})
 	ends := map[int]bool{0: true, 17: true, len(good): true} // where items end
 	for n := range len(good) + 1 {
-		if err := good[:n].Check(); (err == nil) != ends[n] {
+		if err := good[:n].check(); (err == nil) != ends[n] {
 			t.Errorf("%d of %d bytes: %v, want good: %v", n, len(good), err, ends[n])
 		}
 	}
@@ -263,12 +263,12 @@ func TestValuesThatMakeNoSense(t *testing.T) {
 		"garbage behind":      append(bytes.Clone(good), 7),
 		"more than the limit": bigValue(MaxValue + 1),
 	} {
-		if v.Check() == nil {
+		if v.check() == nil {
 			t.Errorf("%s was accepted", name)
 		}
 	}
-	if v := bigValue(MaxValue); len(v) != MaxValue || v.Check() != nil {
-		t.Errorf("the longest value: %d bytes, %v", len(v), v.Check())
+	if v := bigValue(MaxValue); len(v) != MaxValue || v.check() != nil {
+		t.Errorf("the longest value: %d bytes, %v", len(v), v.check())
 	}
 }
 

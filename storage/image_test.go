@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"paxos/internal/base/crc"
 	"paxos/internal/folder/format"
 	"paxos/internal/lab/testutil/size"
 	"paxos/protocol"
@@ -300,7 +301,7 @@ func TestASavedStoreHandsOutItsImagesAndTheChunksBehind(t *testing.T) {
 func TestTheSumOfAnImageDistinguishesPiecesOfOneLength(t *testing.T) {
 	encoded := func(text string) Piece {
 		data := []byte(text)
-		return Piece{Data: binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, protocol.Castagnoli)), Bytes: len(text)}
+		return Piece{Data: binary.LittleEndian.AppendUint32(data, crc32.Checksum(data, crc.Table)), Bytes: len(text)}
 	}
 	var a, b Image
 	a.Add(encoded("one state of the machine......"))

@@ -18,10 +18,10 @@ type StateRecord struct {
 	Promised   protocol.Ballot
 	Round      uint64
 	Applied    protocol.Instance
-	HasHead    bool
+	hasHead    bool
 	HeadBytes  uint64
 	ChunkCount uint64 // the head needs the chunks below this number
-	Votes      uint32 // number of votes in the database
+	votes      uint32 // number of votes in the database
 	Pins       []protocol.StoreBinding
 	Recovering bool // see Restored
 
@@ -35,8 +35,8 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 		return StateRecord{}, err
 	}
 	return StateRecord{
-		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied, HasHead: st.HasHead,
-		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Votes: st.Votes, Pins: st.bindings, Recovering: st.recovering, state: st,
+		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied, hasHead: st.HasHead,
+		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, votes: st.Votes, Pins: st.bindings, Recovering: st.recovering, state: st,
 	}, nil
 }
 

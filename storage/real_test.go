@@ -15,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"paxos/internal/base/crc"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/protocol"
@@ -200,7 +201,7 @@ func TestTheVotesOfFormat1OutliveTheNextCheckpoint(t *testing.T) {
 		must(t, err)
 		var got strings.Builder
 		for _, v := range r.Votes {
-			fmt.Fprintf(&got, "%s %s %08x\n", v.Instance, v.Ballot, crc32.Checksum(v.Value, protocol.Castagnoli))
+			fmt.Fprintf(&got, "%s %s %08x\n", v.Instance, v.Ballot, crc32.Checksum(v.Value, crc.Table))
 		}
 		if got.String() != string(want) {
 			t.Errorf("opened %d times before: the votes are\n%swant\n%s", n, got.String(), want)

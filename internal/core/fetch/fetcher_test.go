@@ -40,7 +40,7 @@ func (s *store) answer(m *protocol.Fetch) []*protocol.Piece {
 	case m.Kind == protocol.BlobChunk && m.Number < uint64(len(s.chunks)):
 		data = s.chunks[m.Number]
 	}
-	return Pieces(m.Kind, number, data, crc32.Checksum(data, protocol.Castagnoli), m, s.piece, s.budget)
+	return Pieces(m.Kind, number, data, crc32.Checksum(data, crc.Table), m, s.piece, s.budget)
 }
 
 // noise makes n bytes that depend on seed.
@@ -327,7 +327,7 @@ func TestPiecesThatOthersAskedForAreUsed(t *testing.T) {
 	f.Start(0, acceptor(1).Peer, &out)
 	s := aStore(2)
 	tell := func(from protocol.Sender, kind protocol.BlobKind, number uint64, data []byte, change uint32) {
-		for _, p := range Pieces(kind, number, data, crc32.Checksum(data, protocol.Castagnoli)+change, &protocol.Fetch{Length: 1000}, 30, 1000) {
+		for _, p := range Pieces(kind, number, data, crc32.Checksum(data, crc.Table)+change, &protocol.Fetch{Length: 1000}, 30, 1000) {
 			f.Step(0, from, p, &out)
 		}
 	}
@@ -342,12 +342,12 @@ func TestPiecesThatOthersAskedForAreUsed(t *testing.T) {
 	f.WantChunks(0, 0, 2, &out)
 	tell(acceptor(2), protocol.BlobChunk, 7, s.chunks[0], 0) // nobody wants it
 	tell(acceptor(2), protocol.BlobChunk, 1, s.chunks[1], 0)
-	f.Step(0, acceptor(1), &protocol.Piece{Kind: protocol.BlobChunk, Number: 0, Total: 50, Sum: crc32.Checksum(s.chunks[0], protocol.Castagnoli), Data: s.chunks[0][:20]}, &out)
+	f.Step(0, acceptor(1), &protocol.Piece{Kind: protocol.BlobChunk, Number: 0, Total: 50, Sum: crc32.Checksum(s.chunks[0], crc.Table), Data: s.chunks[0][:20]}, &out)
 	tell(acceptor(3), protocol.BlobChunk, 0, s.chunks[0], 1) // another blob under the same number
 	if got := f.TakeChunks(); len(got) != 1 || got[0].Number != 1 || f.Done() {
 		t.Fatalf("chunks %v", got)
 	}
-	f.Step(0, acceptor(2), &protocol.Piece{Kind: protocol.BlobChunk, Number: 0, Total: 50, Sum: crc32.Checksum(s.chunks[0], protocol.Castagnoli), Offset: 20, Data: s.chunks[0][20:]}, &out)
+	f.Step(0, acceptor(2), &protocol.Piece{Kind: protocol.BlobChunk, Number: 0, Total: 50, Sum: crc32.Checksum(s.chunks[0], crc.Table), Offset: 20, Data: s.chunks[0][20:]}, &out)
 	if got := f.TakeChunks(); len(got) != 1 || !bytes.Equal(got[0].Data, s.chunks[0]) || !f.Done() {
 		t.Fatalf("chunks %v", got)
 	}
@@ -357,7 +357,7 @@ func TestPiecesThatOthersAskedForAreUsed(t *testing.T) {
 func TestABlobKnowsItsMissingBytes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		data := noise(1, rapid.IntRange(1, 60).Draw(t, "size"))
-		sum := crc32.Checksum(data, protocol.Castagnoli)
+		sum := crc32.Checksum(data, crc.Table)
 		here := make([]bool, len(data))
 		b := &blob{kind: protocol.BlobChunk}
 		b.begin(&protocol.Piece{Total: uint32(len(data)), Sum: sum})

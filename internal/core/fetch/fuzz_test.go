@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"testing"
 
+	"paxos/internal/base/crc"
 	"paxos/protocol"
 )
 
@@ -52,13 +53,13 @@ func pieceOf(content, code []byte) *protocol.Piece {
 	data := content[min(int(code[2]), len(content)):]
 	return &protocol.Piece{
 		Kind: protocol.BlobKind(code[0]), Number: uint64(code[1]), Offset: uint32(code[2]), Total: uint32(code[3]),
-		Sum: crc32.Checksum(content[:total], protocol.Castagnoli), Data: data[:min(int(code[4]), len(data))],
+		Sum: crc32.Checksum(content[:total], crc.Table), Data: data[:min(int(code[4]), len(data))],
 	}
 }
 
 func wantIntact(t *testing.T, content, got []byte) {
 	t.Helper()
-	if want := crc32.Checksum(content[:min(len(got), len(content))], protocol.Castagnoli); crc32.Checksum(got, protocol.Castagnoli) != want {
+	if want := crc32.Checksum(content[:min(len(got), len(content))], crc.Table); crc32.Checksum(got, crc.Table) != want {
 		t.Fatalf("%d bytes were handed out that are not what was sent", binary.Size(got))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/base/crc"
 	"paxos/internal/core/fetch"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node/cores"
@@ -97,7 +98,7 @@ func (d checkpointPeer) answer(m *Machine, now protocol.Time, s protocol.Send) {
 		if msg.Kind != protocol.BlobHead {
 			data, number = d.chunks[msg.Number], msg.Number
 		}
-		for _, p := range fetch.Pieces(msg.Kind, number, data, crc32.Checksum(data, protocol.Castagnoli), msg, 1400, 48<<10) {
+		for _, p := range fetch.Pieces(msg.Kind, number, data, crc32.Checksum(data, crc.Table), msg, 1400, 48<<10) {
 			m.Step(now, protocol.Sender{Peer: msg.Target, Store: 5}, p)
 		}
 	}
