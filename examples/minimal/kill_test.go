@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -60,13 +61,26 @@ type life struct {
 	*process.Process
 	number int // among all starts
 	typed  int // lines
+
+	printed []string // the lines that were read from its output
+	read    int64    // their bytes
 }
 
 // lines returns the complete lines that the process has printed.
 func (l *life) lines() []string {
-	out, _ := os.ReadFile(l.Output)
-	lines := strings.Split(string(out), "\n")
-	return lines[:len(lines)-1]
+	file, err := os.Open(l.Output)
+	if err != nil {
+		return l.printed
+	}
+	defer file.Close()
+	added, _ := io.ReadAll(io.NewSectionReader(file, l.read, math.MaxInt64)) // the tests poll megabytes
+	for line := range strings.Lines(string(added)) {
+		if text, complete := strings.CutSuffix(line, "\n"); complete {
+			l.printed = append(l.printed, text)
+			l.read += int64(len(line))
+		}
+	}
+	return l.printed
 }
 
 // line returns the nth line of a life. Some are long, so that the logs would soon exceed their limit.
