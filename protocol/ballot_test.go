@@ -68,7 +68,7 @@ func TestHowThingsAreWritten(t *testing.T) {
 
 func TestSpansAndMarks(t *testing.T) {
 	for _, s := range []Span{{0, 0}, {0, 1}, {2, 1}} {
-		if s.Valid() || (CommitMark{Ballot{1, 1, 1}, s}).valid() {
+		if s.Valid() || (CommitMark{Ballot{1, 1, 1}, s}).Valid() {
 			t.Errorf("span %v is valid", s)
 		}
 	}
@@ -76,7 +76,7 @@ func TestSpansAndMarks(t *testing.T) {
 	if !s.Valid() || s.Len() != 3 || s.Contains(2) || !s.Contains(3) || !s.Contains(5) || s.Contains(6) {
 		t.Errorf("span %v: length %d", s, s.Len())
 	}
-	if (CommitMark{Span: s}).valid() || !(CommitMark{}).valid() || (CommitMark{Span: s}).IsZero() {
+	if (CommitMark{Span: s}).Valid() || !(CommitMark{}).Valid() || (CommitMark{Span: s}).IsZero() {
 		t.Error("a mark must be zero, or a valid ballot with a valid span")
 	}
 }

@@ -139,7 +139,7 @@ func (m *Accept) decodeBody(r *reader) {
 	m.Ballot, m.Instance, m.Value = v.Ballot, v.Instance, v.Value
 }
 func (m *Accept) valid() bool {
-	return m.Ballot.Valid() && m.Instance > 0 && m.Mark.valid() && m.Value.check() == nil
+	return m.Ballot.Valid() && m.Instance > 0 && m.Mark.Valid() && m.Value.check() == nil
 }
 
 func (*Accepted) Type() MessageType { return TypeAccepted }
@@ -163,7 +163,7 @@ func (m *Heartbeat) appendBody(b []byte) []byte {
 func (m *Heartbeat) decodeBody(r *reader) {
 	m.Ballot, m.Decided, m.Round, m.Full, m.Mark, m.Pins = r.ballot(), r.instance(), r.u64(), r.bool(), r.mark(), r.bindings()
 }
-func (m *Heartbeat) valid() bool { return m.Ballot.Valid() && m.Mark.valid() && validBindings(m.Pins) }
+func (m *Heartbeat) valid() bool { return m.Ballot.Valid() && m.Mark.Valid() && validBindings(m.Pins) }
 
 func (*HeartbeatAck) Type() MessageType { return TypeHeartbeatAck }
 func (m *HeartbeatAck) appendBody(b []byte) []byte {

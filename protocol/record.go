@@ -99,7 +99,7 @@ func (l *Learned) valid() bool { return l.Decision.Instance > 0 && len(l.Decisio
 func (*LearnedVotes) Type() RecordType           { return RecordLearnedVotes }
 func (l *LearnedVotes) AppendTo(b []byte) []byte { return appendMark(b, l.Mark) }
 func (l *LearnedVotes) decode(r *reader)         { l.Mark = r.mark() }
-func (l *LearnedVotes) valid() bool              { return !l.Mark.IsZero() && l.Mark.valid() }
+func (l *LearnedVotes) valid() bool              { return !l.Mark.IsZero() && l.Mark.Valid() }
 
 // ValidRecord reports whether DecodeRecord accepts the encoding of a record.
 func ValidRecord(rec Record) bool { return rec.valid() }

@@ -33,8 +33,8 @@ type CommitMark struct {
 // IsZero reports whether m is the zero CommitMark.
 func (m CommitMark) IsZero() bool { return m == CommitMark{} }
 
-// valid reports whether m is zero or well-formed.
-func (m CommitMark) valid() bool { return m.IsZero() || m.Ballot.Valid() && m.Span.Valid() }
+// Valid reports whether m is zero or well-formed.
+func (m CommitMark) Valid() bool { return m.IsZero() || m.Ballot.Valid() && m.Span.Valid() }
 
 func (m CommitMark) String() string {
 	if m.IsZero() {

@@ -18,10 +18,8 @@ type StateRecord struct {
 	Promised   protocol.Ballot
 	Round      uint64
 	Applied    protocol.Instance
-	hasHead    bool
 	HeadBytes  uint64
 	ChunkCount uint64 // the head needs the chunks below this number
-	votes      uint32 // number of votes in the database
 	Pins       []protocol.StoreBinding
 	Recovering bool // see Restored
 
@@ -35,8 +33,8 @@ func DecodeStateRecord(value []byte) (StateRecord, error) {
 		return StateRecord{}, err
 	}
 	return StateRecord{
-		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied, hasHead: st.HasHead,
-		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, votes: st.Votes, Pins: st.bindings, Recovering: st.recovering, state: st,
+		Covers: st.Covers, Promised: st.Promised, Round: st.Round, Applied: st.Applied,
+		HeadBytes: st.HeadLen, ChunkCount: st.ChunkCount, Pins: st.bindings, Recovering: st.recovering, state: st,
 	}, nil
 }
 
