@@ -205,12 +205,12 @@ func TestASessionAppendsOnceAndInOrder(t *testing.T) {
 		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 1, "value": 1}`), `{"index": 0, "instance": 0}`)
 		f.equal(f.post("/v1/list", `{"client": `+one+`, "seq": 2, "values": [2, 3, 4]}`), `{"indexes": [2,3,4], "instance": 7}`)
 		f.fails("POST", "/v1/list", `{"client": `+one+`, "seq": 6, "value": 1}`, 409, "out_of_turn", "not_done", "seq 6 leaves a gap: the next seq of the session is 5")
-		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session expired")
+		f.fails("POST", "/v1/list", `{"client": 99, "seq": 1, "value": 1}`, 410, "session_expired", "unknown", "session expired, outcome unknown")
 		values := strings.TrimSuffix(strings.Repeat("0,", 1000), ",")
 		for _, seq := range []int{2, 1002} {
 			f.post("/v1/list", fmt.Sprintf(`{"client": %s, "seq": %d, "values": [%s]}`, two, seq, values))
 		}
-		f.fails("POST", "/v1/list", `{"client": `+two+`, "seq": 1, "value": 1}`, 410, "forgotten", "done", "command 1 of")
+		f.fails("POST", "/v1/list", `{"client": `+two+`, "seq": 1, "value": 1}`, 410, "forgotten", "done", "no longer has the result of command 1 of session")
 		f.equal(f.get("/v1/list?limit=5"), `{"from": 0, "values": [1,100,2,3,4], "next": 5, "length": 2005, "applied": 9, "first": 0}`)
 	})
 }
@@ -443,7 +443,7 @@ func TestLeadershipMoves(t *testing.T) {
 		leader.equal(leader.post("/v1/leader", `{}`), leads(follower))
 		leader.equal(leader.post("/v1/leader", fmt.Sprintf(`{"to": %d}`, leader.node.ID())), leads(leader))
 		leader.equal(leader.post("/v1/leader", `{"to": 0}`), leads(follower))
-		leader.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "9")
+		leader.fails("POST", "/v1/leader", `{"to": 9}`, 409, "conflict", "not_done", "server 9 does not vote")
 	})
 }
 

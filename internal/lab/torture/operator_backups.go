@@ -228,10 +228,11 @@ func flipBits(r *rand.Rand, file string) error {
 
 // startNewCluster starts a machine whose store a command has reported as that of a new cluster.
 func (o *operator) startNewCluster(ctx context.Context, m *machine) error {
-	if err := o.start(m); err != nil {
-		return err
+	err := o.start(m)
+	if err == nil {
+		err = o.awaitServing(ctx, m)
 	}
-	if err := o.awaitServing(ctx, m); err != nil {
+	if err != nil {
 		return fmt.Errorf("%w: the new cluster does not work: %w", errFalseSuccess, err)
 	}
 	return nil
