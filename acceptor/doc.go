@@ -49,4 +49,6 @@
 // must wait for that record too (rule 1). All other messages commit the acceptor to nothing and are
 // sent immediately. A Nack or PreVoteResponse may name a promise that is not durable yet. If a
 // crash loses that promise, the only effect is that a proposer chose a higher round than necessary.
+//
+// Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package acceptor

@@ -40,7 +40,7 @@ type (
 
 // Causes of errors that only the methods of List return.
 var (
-	ErrUnsupported = node.ErrUnsupported // a first trim or atomic append, while a member has a Machine or has never run
+	ErrUnsupported = node.ErrUnsupported // a first trim or atomic append, while another member has a Machine or has never run
 	ErrBeyondEnd   = node.ErrBeyondEnd   // a trim before an index that the list has not reached
 	ErrExpired     = node.ErrExpired     // the session is unknown, or has expired
 	ErrOutOfTurn   = node.ErrOutOfTurn   // the commands do not follow on those of their session
@@ -190,6 +190,7 @@ func (l List) Chunk(n uint64) ([]byte, error) {
 }
 
 // Sections lets a View that reads from the List load only the parts of a chunk that it needs.
+// Programs name its types as storage.SectionPlace and storage.Section.
 func (l List) Sections(at section.Place, use func(section.Section) bool) bool {
 	return l.hasJoined() && l.node.Sections(at, use)
 }

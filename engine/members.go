@@ -70,10 +70,11 @@ type Member = node.Member
 //	Network    counters of the connections
 //	Drops      received messages that were dropped, by reason
 //
-// "go doc paxos/internal/node/meter Status" shows their types, and the fields of these.
+// "go doc paxos/internal/node/meter Status" shows their types.
 type Status = meter.Status
 
-// Types of the fields of Status and Figures.
+// Types of the fields of Status and Figures. go doc shows their own fields in the
+// packages below paxos/internal, as in "go doc paxos/internal/node/meter Link".
 type (
 	CatchUp       = stats.Progress      // Status.CatchUp
 	MemberVersion = meter.MemberVersion // Status.Versions
@@ -95,7 +96,7 @@ type Condition = node.Condition
 const ConditionOK = node.ConditionOK
 
 // Figures contains the metrics of a node; "go doc paxos/internal/node/meter Figures" lists them.
-type Figures = node.Figures
+type Figures = meter.Figures
 
 // PeerStatus describes the connection to another node; "go doc paxos/internal/transport/stream PeerStatus" lists its fields.
 type PeerStatus = stream.PeerStatus

@@ -44,4 +44,6 @@
 // Config.MaxHeldBytes of values. What does not fit is dropped and requested later. The next
 // instance always fits. Delivered values are kept to answer other processes; see
 // Config.CacheBytes.
+//
+// Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package learner

@@ -44,4 +44,6 @@
 // "Paxos Made Moderately Complex" (2015), call phase 1 a scout, phase 2 a commander, and the
 // proposer a leader. Chand, Liu and Stoller, "Formal Verification of Multi-Paxos for
 // Distributed Consensus" (2016), prove phase 1 for all instances at once, as it is used here.
+//
+// Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package proposer

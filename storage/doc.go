@@ -46,4 +46,6 @@
 //
 // docs/internals/storage.md describes the folder, the way to disk, the parts of a store and their locks,
 // the formats, and what Open does in each case.
+//
+// Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package storage

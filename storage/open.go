@@ -37,7 +37,7 @@ type Options struct {
 	Head []byte
 	// Bindings are those of a store that Init formats, which must be one of them; see Reserve.
 	Bindings []protocol.StoreBinding
-	// FS is the file system. The default is vfs.OS{}.
+	// FS is the file system. The default is vfs.OS{}. A store in memory needs a vfs.Mem here, and the Open of a kv.Memory as OpenDB.
 	FS vfs.FS
 	// OpenDB opens the database. The default is kv.OpenBolt.
 	OpenDB kv.Opener

@@ -25,4 +25,6 @@
 // Fix the cause, then open the log in a new process.
 //
 // docs/internals/wal.md specifies the format, the assumptions about the disk, and what Open does in each case.
+//
+// Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package wal

@@ -12,5 +12,5 @@
 //   - lab: the demo, benchmarks, the simulator and fault tests;
 //   - cli: what these four share, and the commands that describe the program.
 //
-// The packages exporter, lines and runs, also below internal, know no commands or flags.
+// The packages lines and demo, also below internal, know no commands or flags.
 package main

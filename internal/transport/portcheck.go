@@ -21,7 +21,7 @@ const maxProbes = 16
 const never = protocol.Time(math.MaxInt64)
 
 // PortChecker checks the port of the leader with the highest ballot. It is
-// not safe for concurrent use. A nil Checker does nothing.
+// not safe for concurrent use. A nil PortChecker does nothing.
 type PortChecker struct {
 	interval time.Duration // between two heartbeats
 	wake     func()
@@ -34,7 +34,7 @@ type PortChecker struct {
 	probes  int // since its last heartbeat
 }
 
-// NewPortChecker returns a Checker for a leader that sends a heartbeat at each interval.
+// NewPortChecker returns a PortChecker for a leader that sends a heartbeat at each interval.
 // wake is called from another goroutine when Check must be called.
 func NewPortChecker(interval time.Duration, wake func(), log hclog.Logger) *PortChecker {
 	return &PortChecker{interval: interval, wake: wake, log: log}

@@ -13,7 +13,7 @@ type FixedHistogram struct {
 	sum    atomic.Uint64
 }
 
-// NewFixedHistogram returns a Fixed with one bucket per bound, for numbers up to that
+// NewFixedHistogram returns a FixedHistogram with one bucket per bound, for numbers up to that
 // bound and above the previous one. It panics if the bounds do not ascend.
 func NewFixedHistogram(bounds []uint64) *FixedHistogram {
 	for i := 1; i < len(bounds); i++ {

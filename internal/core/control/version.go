@@ -11,7 +11,7 @@ const (
 	LatestVersion Version = 3 // of this release
 )
 
-// VersionRemedy is for a process below Oldest.
+// VersionRemedy is for a process below OldestVersion.
 const VersionRemedy = "stop all processes that run such a release, and upgrade them (docs/reference/upgrade.md)"
 
 // Feature is a kind of command that a member may be unable to apply.

@@ -192,6 +192,5 @@ func (l *Limiter) EndTurn(now protocol.Time, o Observation, out *protocol.Output
 	return l.paused
 }
 
-// Remedy is for a process or a cluster that is short of space.
 // Remedy is the advice for a list that fills its disks.
 const Remedy = "drop old values with paxos trim or paxos retention, or free space"

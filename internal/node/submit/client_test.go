@@ -17,7 +17,7 @@ import (
 	"paxos/protocol"
 )
 
-func TestAReportsOnlyTheFirstTransmissionOfAValue(t *testing.T) {
+func TestAClientReportsOnlyTheFirstTransmissionOfAValue(t *testing.T) {
 	var events []string
 	r, err := openClient(Options{
 		Self:      protocol.Peer{Role: protocol.RoleClient, ID: 1},

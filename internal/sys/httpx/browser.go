@@ -24,7 +24,7 @@ type BrowserGuard struct {
 	cross   http.CrossOriginProtection
 }
 
-// NewBrowserGuard returns a Guard for a server. names returns the host names and
+// NewBrowserGuard returns a BrowserGuard for a server. names returns the host names and
 // addresses of the server, in addition to the host name of the machine.
 func NewBrowserGuard(names func() []string) *BrowserGuard {
 	machine, _ := os.Hostname() // on error, the server has one name fewer

@@ -37,7 +37,7 @@ type Exporter struct {
 	patience time.Duration // time limit for receiving a request
 }
 
-// ListenForMetrics binds an address returned by ParseAddress.
+// ListenForMetrics binds an address returned by parseMetricsAddress.
 func ListenForMetrics(address string) (*Exporter, error) {
 	l, err := net.Listen("tcp", address)
 	if err != nil {

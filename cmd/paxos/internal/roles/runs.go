@@ -46,7 +46,7 @@ func (c runCluster) prefix() string {
 }
 
 // enterRun registers a role until leave is called or the process ends. If the same role and ID
-// runs in the cluster from another directory, Enter returns that process instead.
+// runs in the cluster from another directory, enterRun returns that process instead.
 // On systems without /proc it returns an error, which callers may ignore. leave is never nil.
 func enterRun(c runCluster, self protocol.Peer, dir string) (other *hostRun, leave func(), err error) {
 	leave = func() {}
@@ -73,7 +73,7 @@ func enterRun(c runCluster, self protocol.Peer, dir string) (other *hostRun, lea
 }
 
 // ofOtherUser returns a role that a client would reach by accident, or nil: both have the default
-// settings, and no such role belongs to the client's user or to root. Errors are like those of Enter.
+// settings, and no such role belongs to the client's user or to root. Errors are like those of enterRun.
 func ofOtherUser(c runCluster) (*hostRun, error) {
 	const root = "0" // whose roles serve all users
 	me := owner()

@@ -8,7 +8,7 @@ import (
 	"sync"
 )
 
-// The range of ports for Choose. The system's own range
+// The range of ports for ChoosePorts. The system's own range
 // begins at 32,768 (net.ipv4.ip_local_port_range).
 const (
 	lowest  = 10_081 // browsers and the fetch of Node refuse port 10080
