@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"regexp"
@@ -42,11 +43,16 @@ func TestOnlyTheListedPackagesArePublic(t *testing.T) {
 var internalImport = regexp.MustCompile(`"paxos/(?:\w+/)*internal/[\w/]+"`)
 
 func TestExamplesImportOnlyPublicPackages(t *testing.T) {
-	const testFiles = `{{range .TestGoFiles}}{{$.ImportPath}}/{{println .}}{{end}}{{range .XTestGoFiles}}{{$.ImportPath}}/{{println .}}{{end}}`
+	var files []string
+	for _, name := range publicPackages {
+		tests, err := fs.Glob(os.DirFS(root(t)), name+"/*_test.go")
+		ensure.NoError(t, err)
+		files = append(files, tests...)
+	}
 	found := 0
-	for _, file := range strings.Fields(goList(t, "-tags", "integration", "-f", testFiles, "./...")) {
-		text := read(t, strings.TrimPrefix(file, "paxos/"))
-		if isInternal(file) || !strings.Contains(text, "\nfunc Example") {
+	for _, file := range files {
+		text := read(t, file)
+		if !strings.Contains(text, "\nfunc Example") {
 			continue
 		}
 		found++
@@ -177,9 +183,11 @@ func goList(t *testing.T, args ...string) string {
 	t.Helper()
 	cmd := exec.Command("go", append([]string{"list", "-buildvcs=false"}, args...)...)
 	cmd.Dir = root(t)
+	var problems strings.Builder
+	cmd.Stderr = &problems
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%v: %v", cmd, err)
+		t.Fatalf("%v: %v\n%s", cmd, err, &problems)
 	}
 	return string(out)
 }
