@@ -356,3 +356,21 @@ func TestAnImageIsNotWalkedWhenAStoreIsOpened(t *testing.T) {
 		t.Errorf("%d keys of 1000 pieces were visited, want one of each image", visited)
 	}
 }
+
+func TestACheckpointRepairsTheNamesOfTheImages(t *testing.T) {
+	w, _ := withChunks(t)
+	image, err := w.writeImage(5)
+	must(t, err)
+	must(t, image.Finish(5))
+	want := w.store.DB.Images()
+	damageValue(format.BucketMeta, []byte(format.KeyImages), flipLast)(t, w)
+	if err := w.store.DB.CheckCheckpoint(); !IsDamage(err) {
+		t.Fatalf("the check returned %v", err)
+	}
+	c := w.freeze(1)
+	c.ChunkCount = 4
+	must(t, w.save(c))
+	if _, _, got, err := w.store.Reader.HeadAndImages(); err != nil || got != want {
+		t.Errorf("the database names %+v, %v; want %+v", got, err, want)
+	}
+}

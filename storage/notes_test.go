@@ -38,3 +38,13 @@ func TestAFailedWriteOfAnotherNoteDoesNotEndTheStore(t *testing.T) {
 		}
 	}
 }
+
+func TestAVoteForTheFoundingOutlivesARestart(t *testing.T) {
+	w := opened1(t)
+	want := protocol.FoundingVote{ID: 7, Ballot: ballot(2)}
+	must(t, w.store.Notes.SaveFounding(want))
+	reopened(t, w)
+	if got, err := w.store.Notes.Founding(); err != nil || got != want {
+		t.Errorf("the vote is %+v, %v; want %+v", got, err, want)
+	}
+}

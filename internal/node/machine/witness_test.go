@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paxos/acceptor"
+	"paxos/internal/core/control"
 	"paxos/internal/node/frontend"
 	"paxos/list"
 	"paxos/protocol"
@@ -79,5 +80,42 @@ func TestAWitnessTakesItsHeadAtTheLastInstanceOfTheOldVoters(t *testing.T) {
 	}
 	if next, waits := m.Witness.Asks(0); !waits || next != from-1 {
 		t.Errorf("the new voters begin at %d, and the next head is that of %d", from, next)
+	}
+}
+
+func TestAWitnessAsksForTheCheckpointsForWhichARequestedOneWaits(t *testing.T) {
+	p := acceptorParts(t, acceptorPeer(3), acceptor.Restored{})
+	p.List = list.New(list.Options{Members: list.FirstMembers([]protocol.Member{{ID: 1}, {ID: 2}, {ID: 3, Kind: protocol.KindWitness}})})
+	p.WitnessHead = p.List.AppendHead(nil)
+	m := New(p)
+	now := protocol.Time(time.Minute)
+	requests := func() (n int) {
+		for _, s := range turn(m, now) {
+			if _, ok := control.Decode(m.Self.ID, s.Msg).(control.CheckpointRequest); ok {
+				n++
+			}
+		}
+		return n
+	}
+	m.Step(now, acceptorPeer(2), decidedList(1, 1, 1))
+	m.Settle(now)
+	m.takeWitnessHead()
+	if n := requests(); n != 0 {
+		t.Errorf("%d requests for a checkpoint that is only due", n)
+	}
+	m.RequestCheckpoint()
+	if first, again := requests(), requests(); first != 2 || again != 0 {
+		t.Errorf("%d requests, then %d at once; want one for each other voter, then none", first, again)
+	}
+}
+
+func TestAFollowerCountsItsLeaderAsACopy(t *testing.T) {
+	for leader, want := range map[protocol.NodeID]bool{1: true, 2: false} {
+		m := newTestMachine(t)
+		now := protocol.Time(time.Minute)
+		m.observe(now, acceptorPeer(leader), &protocol.Heartbeat{Ballot: protocol.Ballot{Round: 1, Proposer: leader}})
+		if got := m.copies.Overdue(now); got != want {
+			t.Errorf("after a heartbeat of server %d, server %d knows no other copy: %t", leader, m.Self.ID, got)
+		}
 	}
 }
