@@ -148,6 +148,7 @@ func (s *settings) start(ctx context.Context, peers net.Listener) (e *engine.Eng
 		o.Self = ""
 		o.Cluster = ""
 		o.Machine = nil
+		o.Insecure = false
 		if e, err = host.Start(ctx, s.Cluster, s.Machine, o); err != nil {
 			return nil, nil, errors.Join(err, host.Stop())
 		}
