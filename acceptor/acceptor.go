@@ -105,6 +105,9 @@ func (a *Acceptor) restoreVotes(votes []protocol.Vote) error {
 
 // Step handles a message, also one from the proposer of its own process. It ignores messages that are not for an
 // acceptor. A vote refers to the bytes of m, so the caller must never reuse the buffer that m was decoded from.
+//
+// An Accept gets no vote, and no answer, until a Heartbeat of its ballot has arrived whose Pins name this acceptor's
+// store (rule 10). That holds again after each restart. [Stats.Unvouched] counts such Accepts; the leader repeats them.
 func (a *Acceptor) Step(now protocol.Time, from protocol.Sender, m protocol.Message, out *protocol.Output) {
 	if a.stopped {
 		return
