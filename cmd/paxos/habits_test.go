@@ -41,6 +41,30 @@ func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
 	})
 }
 
+func TestTheCallOfTheOldClientGetsAnAppendThatWorks(t *testing.T) {
+	s := serve(t, servers.Options{Count: 1})
+	t.Chdir(t.TempDir())
+	host, port, _ := strings.Cut(s.Address(1), ":")
+	writeFile(t, "servers", s.Address(1))
+	writeFile(t, "hosts", host)
+	for _, c := range [][2]string{
+		{"servers 1", "[1]\n"},
+		{"hosts --port " + port + " --server 1 2", "[1, 2]\n"},
+		{"--server 1 servers -3", "[1, 2, -3]\n"},
+	} {
+		wrongUsage(t, [][2]string{{"client " + c[0], ": paxos append " + c[0] + "\n"}})
+		s.says(c[1], strings.Fields("append "+c[0])...)
+	}
+	if _, _, stderr := call(t, "", "client", "my servers", "1"); !strings.Contains(stderr, "paxos append 'my servers' 1\n") {
+		t.Errorf("the file is not quoted: %s", stderr)
+	}
+	for _, args := range []string{"client", "client 1 paxos.conf --port 1", "client --id 1 paxos.conf 1", "learner servers 1"} {
+		if code, _, stderr := call(t, "", strings.Fields(args)...); code != cli.ExitUsage || strings.Contains(stderr, "append") {
+			t.Errorf("paxos %s is no call of the old client, but exits with %d: %s", args, code, stderr)
+		}
+	}
+}
+
 func TestEveryMistypedCommandGetsASuggestion(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, cmd := range allCommands(newRoot())[1:] {

@@ -171,6 +171,40 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 	})
 }
 
+func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
+	t.Parallel()
+	s := serve(t, servers.Options{Count: 1})
+	onTerminal := func(value string) string {
+		terminal, master := needs.Terminal(t)
+		shown := make(chan []byte)
+		go func() {
+			all, _ := io.ReadAll(master) // a closed terminal ends with an error
+			shown <- all
+		}()
+		if code := run(t.Context(), []string{"append", s.File(), value}, strings.NewReader(""), terminal, t.Output()); code != cli.ExitOK {
+			t.Errorf("append %s: exit code %d", value, code)
+		}
+		terminal.Close()
+		return string(<-shown)
+	}
+	if got := onTerminal("1"); got != "[1]\r\n" {
+		t.Errorf("a short list is shown as %q", got)
+	}
+	long := `"` + strings.Repeat("x", 16_000) + `"`
+	for range 70 {
+		s.paxos("append", s.File(), long, "--quiet")
+	}
+	for i, value := range []string{"2", "true"} {
+		want := fmt.Sprintf("appended at index %d;", 71+i)
+		if got := onTerminal(value); !strings.HasPrefix(got, want) || !strings.Contains(got, "--quiet") || len(got) > 200 {
+			t.Errorf("want %q and a hint, got %d bytes: %.200q", want, len(got), got)
+		}
+	}
+	if got := s.paxos("append", s.File(), "3"); got != "[1, "+strings.Repeat(long+", ", 70)+"2, true, 3]\n" {
+		t.Errorf("a pipe got %d bytes: %.200q", len(got), got)
+	}
+}
+
 func TestAValueCannotControlATerminalAndAPipeGetsItExactly(t *testing.T) {
 	t.Parallel()
 	const value = "a\u009b2J\u202eb"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -77,7 +78,7 @@ func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut i
 	}
 	var f *cli.Failure
 	if !errors.As(err, &f) { // the command did not run
-		fmt.Fprintf(errOut, "%[1]s: %[2]v\nSee '%[1]s --help'.\n", cmd.CommandPath(), err)
+		fmt.Fprintf(errOut, "%[1]s: %[2]v\nSee '%[1]s --help'.\n", cmd.CommandPath(), cmp.Or(servers.ExplainOldClient(args), err))
 		return cli.ExitUsage
 	}
 	if !f.Logged {

@@ -19,6 +19,9 @@ import (
 	"paxos/server/value"
 )
 
+// terminalBytes is the size of the longest list that append prints on a terminal.
+const terminalBytes = 1 << 20
+
 // appendFlags are the flags of append.
 type appendFlags struct {
 	cli.ListFlags
@@ -39,14 +42,17 @@ FILE is the cluster file. VALUE is any JSON value, or any text with --string. Th
 list is printed up to the new value, in JSON on one line, such as [1, 2, 3]. With
 --quiet only the index of the value is printed, from 0. An integer may have leading zeros
 or a plus sign: 007 is the number 7. To keep the zeros, use --string.
+A terminal gets the index instead of a list of more than 1 MiB; a pipe or a file always
+gets the whole list.
 
 With --if-length N the value is appended only if the list has exactly N values.
 Otherwise the command prints the length in its error, and exits with code 3.
 
-An integer without these flags is sent to /proposer/client-request, without a session.
-It is repeated only if no server has accepted it: if the response is lost, the
-outcome is unknown. In all other cases the request is repeated, also at other
-servers, until it is answered, and the value is appended exactly once.`,
+Unless the output is a terminal, an integer without these flags is sent to
+/proposer/client-request, without a session. It is repeated only if no server has
+accepted it: if the response is lost, the outcome is unknown. In all other cases the
+request is repeated, also at other servers, until it is answered, and the value is
+appended exactly once.`,
 		Example: `  paxos append servers 7
   paxos append servers 7 --server 2 --quiet
   paxos append servers --string 'some text'
@@ -69,9 +75,11 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
-		w := &listWriter{out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), 64<<10)}
+		w := &listWriter{out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), terminalBytes)}
 		conditional := cmd.Flags().Changed("if-length")
-		if _, integer := v.BigInt(); integer && !f.quiet && !conditional {
+		// The old endpoint returns no index, which a terminal gets in place of a long list.
+		onTerminal := terminal.Is(cmd.OutOrStdout())
+		if _, integer := v.BigInt(); integer && !f.quiet && !conditional && !onTerminal {
 			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {
 				return err
 			}
@@ -101,10 +109,16 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 			if err != nil {
 				return fmt.Errorf("value appended at index %d, but reading the list up to it failed: %w", position.Index, err)
 			}
-			if e.Index <= position.Index { // a trim may have passed the value
-				w.entry(e.Value)
+			if e.Index > position.Index { // a trim has passed the value
+				break
 			}
-			if e.Index >= position.Index {
+			if onTerminal && len(e.Value.String())+len(", ]\n") > w.out.Available() { // so nothing was printed yet
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "appended at index %d; the list is too long for a terminal: "+
+					"use --quiet to print only the index, or redirect the output to get the list\n", position.Index)
+				return err
+			}
+			w.entry(e.Value)
+			if e.Index == position.Index {
 				break
 			}
 		}
@@ -175,4 +189,22 @@ func NegativeValue(args []string) []string {
 		}
 	}
 	return args
+}
+
+// ExplainOldClient returns an error with the right command if args call "client" as the old HTTP
+// client was called: FILE [--port PORT] [--server N] VALUE. Otherwise it returns nil.
+func ExplainOldClient(args []string) error {
+	if len(args) == 0 || args[0] != "client" {
+		return nil
+	}
+	meant := append([]string{"append"}, args[1:]...)
+	flags := NewAppend().Flags()
+	if flags.Parse(NegativeValue(meant)[1:]) != nil || flags.NArg() != 2 {
+		return nil
+	}
+	if _, integer := new(big.Int).SetString(flags.Arg(1), 10); !integer {
+		return nil
+	}
+	return fmt.Errorf("this is the client of the multicast roles, which takes an id and a config file; "+
+		"for list servers, run: paxos %s", terminal.ShellWords(meant...))
 }
