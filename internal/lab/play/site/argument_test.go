@@ -48,7 +48,7 @@ func showsTheArgument(t *testing.T, p *chromium.Page) {
 		}},
 	} {
 		openKeyStep(p, c.scene)
-		for _, size := range screens {
+		for _, size := range append(screens, smallPhone) {
 			resize(p, size)
 			var got struct {
 				Outlines [][]int

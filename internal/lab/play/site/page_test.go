@@ -84,6 +84,9 @@ func TestThePage(t *testing.T) {
 	t.Run("a scene waits for its reader", func(t *testing.T) { waitsForTheReader(t, open(t, "")) })
 	t.Run("a message can be read, dropped and delayed", func(t *testing.T) { handlesMessages(t, open(t, "scene=normal&step=2")) })
 	t.Run("nothing overlaps", func(t *testing.T) { nothingOverlaps(t, open(t, "")) })
+	t.Run("no callout is left out", func(t *testing.T) { keepsEveryCallout(t, open(t, "")) })
+	t.Run("a phone shows what a button says", func(t *testing.T) { showsMessagesOnAPhone(t, open(t, "")) })
+	t.Run("the focus stays where the space bar plays", func(t *testing.T) { keepsTheFocus(t, open(t, "")) })
 
 	t.Run("a search can be stopped", func(t *testing.T) {
 		p := open(t, "")

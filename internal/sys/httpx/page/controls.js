@@ -43,6 +43,7 @@ function connectControls(page) {
   const within = ({ target }, selector) => (target instanceof Element ? target.closest(selector) : null);
   addEventListener('click', (event) => { // otherwise the space bar would press the button again
     if (event.detail > 0) within(event, '.choices button, .player button, .story button, .top button')?.blur();
+    else if (within(event, '#scenes, #fresh, #replay, #moment')) focusPlayer(); // the keyboard needs a place to go on from
   });
   addEventListener('keydown', (event) => {
     if (within(event, 'input, select, [popover]') || event.ctrlKey || event.altKey || event.metaKey) return;
@@ -52,6 +53,22 @@ function connectControls(page) {
     event.preventDefault();
     does();
   });
+  keepFocus();
+}
+
+/** Moves the focus to a button that plays and pauses. The stage stays in view. */
+function focusPlayer() {
+  $($('onward').hidden ? 'play' : 'onward').focus({ preventScroll: true });
+}
+
+/** Passes the focus on when its element vanishes, as a message does when it arrives. The browser would drop it. */
+function keepFocus() {
+  /** @type {?EventTarget} */
+  let focused = null;
+  addEventListener('focusin', ({ target }) => { focused = target; });
+  new MutationObserver(() => {
+    if (focused instanceof Element && !focused.checkVisibility()) focusPlayer();
+  }).observe(document.body, { subtree: true, childList: true, attributeFilter: ['hidden'] });
 }
 
 /** @param {string} address */
@@ -73,8 +90,10 @@ async function share(address) {
  */
 function search(page, broken) {
   page.play(false);
-  const progress = element('span', { 'aria-hidden': 'true' }); // not to be read out each time
-  say('Searching for a run in which two servers disagree. ', false, progress, element('button', { type: 'button', onclick: () => say('') }, 'Stop'));
+  const progress = element('span', { 'aria-hidden': 'true' }, '0 tried.'); // not to be read out each time
+  const stop = element('button', { type: 'button', onclick: () => say('') }, 'Stop');
+  say('Searching for a run in which two servers disagree. ', false, progress, stop);
+  stop.focus();
   const tick = () => {
     if (!progress.isConnected) return;
     try {

@@ -211,10 +211,10 @@ class Page {
   // offer shows the buttons below the note.
   offer() {
     const { run, scene, broken, following } = this;
-    const onward = $('onward', HTMLButtonElement);
+    const onward = $('onward');
     onward.hidden = (!scene && !broken) || (this.ended && !following);
-    onward.disabled = this.playing;
-    onward.textContent = following ? `Next: ${following.title}` : this.step <= (scene?.from ?? 0) ? 'Start' : 'Continue';
+    const action = following ? `Next: ${following.title}` : this.step <= (scene?.from ?? 0) ? 'Start' : 'Continue';
+    onward.textContent = this.playing ? 'Pause' : action; // a disabled button would lose the focus
     $('moment').hidden = !run.states[run.last].violation;
     $('replay').hidden = Boolean(run.setup.simulator) || !this.keyStep();
     $('replay').textContent = `Replay ${broken ? 'with' : 'without'} rule 5`;

@@ -38,12 +38,17 @@ function showQuorums(state, cards, space) {
     ...quorums.map((q, i) => ({ callout: quorumLabel(q, classes[i], state), at: () => labelPoint(boxes[i], boxes[1 - i]) })),
   ];
   $('stage').append(...all.map((c) => c.callout));
-  const sizes = all.map((c) => sizeOf(c.callout)); // all at once: it needs a layout
-  all.forEach((c, i) => {
-    const box = space.take({ ...c.at(sizes[i]), ...sizes[i] });
-    if (box) moveToBox(c.callout, box);
-    else c.callout.remove(); // the stage is full
-  });
+  const before = space.taken;
+  // The argument needs all of them. So on a crowded stage they get narrower, and then smaller (stage.css).
+  for (const shape of ['wide', 'narrow', 'small']) {
+    $('stage').dataset.callouts = shape;
+    space.taken = [...before];
+    const sizes = all.map((c) => sizeOf(c.callout)); // all at once: it needs a layout
+    const places = all.map((c, i) => space.take({ ...c.at(sizes[i]), ...sizes[i] }));
+    if (shape !== 'small' && places.includes(undefined)) continue;
+    places.forEach((box, i) => (box ? moveToBox(all[i].callout, box) : all[i].callout.remove()));
+    return;
+  }
 }
 
 /**

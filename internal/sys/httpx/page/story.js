@@ -14,6 +14,7 @@ function say(text, bad = false, ...more) {
   box.hidden = !text;
   box.classList.toggle('bad', bad);
   box.replaceChildren(text, ...more);
+  box.scrollIntoView({ block: 'nearest' }); // on a phone, the buttons that cause it are far below
 }
 
 // A Story has the words for a run: the sentence of each step, the notes, the rules and the terms.
