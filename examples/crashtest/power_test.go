@@ -1,3 +1,5 @@
+// Copy this file into your own module; docs/start/crash-tests.md has the steps.
+
 package crashtest
 
 import (
