@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"paxos/internal/folder/datadir"
+	"paxos/internal/folder/format"
 	"paxos/protocol"
 	"paxos/wal"
 )
@@ -69,5 +70,5 @@ func (p *promiseBound) refuseSalvage(damage error) error {
 // salvageBallot returns the ballot that voter id promises after a salvage: one above the
 // highest that is left in its log, and above all that it may have lost. The bound must be proven.
 func (p *promiseBound) salvageBallot(left protocol.Ballot, id protocol.NodeID) protocol.Ballot {
-	return protocol.Ballot{Round: max(left.Round, p.round) + 1, Proposer: id, Incarnation: salvageIncarnation}
+	return protocol.Ballot{Round: max(left.Round, p.round) + 1, Proposer: id, Incarnation: format.SalvageIncarnation}
 }

@@ -84,7 +84,7 @@ func (r *Replay) Record(at wal.Position, typ uint8, payload []byte) error {
 	switch rec := rec.(type) {
 	case *protocol.Promised:
 		r.promise(rec.Ballot)
-		r.salvaged = r.salvaged || rec.Ballot.Incarnation == salvageIncarnation
+		r.salvaged = r.salvaged || rec.Ballot.Incarnation == format.SalvageIncarnation
 	case *protocol.Voted:
 		err = r.Vote(rec.Vote)
 		// A checkpoint may refer to the value of a vote that is kept. The value is the end of its record.

@@ -19,9 +19,6 @@ import (
 //
 // Blocks that could not be read are not skipped for good, so they need no mark; see unread.go.
 
-// salvageIncarnation is in the ballot that a salvage promises. No proposer has it in practice.
-const salvageIncarnation = 0
-
 // salvage opens a store whose log was refused because of damage. Until its last
 // step, the checkpoint still points before the damage, and a crash leads here again.
 func (s *Store) salvage(log wal.Options, r *Replay, damage error) (_ Restored, err error) {

@@ -13,6 +13,9 @@ import (
 // record has its own type in its first byte. The identity is text, and begins with a letter that is not the code of any record.
 const RecordFormatted = wal.MaxType
 
+// SalvageIncarnation is in the ballot that a salvage promises. No proposer has it in practice.
+const SalvageIncarnation = 0
+
 // MaxIdentityBytes is an upper bound for the size of the identity.
 const MaxIdentityBytes = 1 << 10
 
