@@ -20,6 +20,9 @@ type ballots struct {
 	changes  []protocol.Instance // that have a vote for a change of the members
 	err      error               // of the first read that failed; votes may be missing after it
 
+	promises map[protocol.Ballot][]*Folder // that are recorded; a vote is one too
+	damage   map[*Folder]wal.Position      // the first damage in the part of each log that was read
+
 	window      map[protocol.Instance][]*ballot // all votes from first to last, by ascending ballot
 	first, last protocol.Instance
 	bytes       int // of the window
@@ -54,12 +57,13 @@ func sinceCheckpoint(f *Folder) wal.Position { return f.State().Saved.Covers }
 
 // readBallots reads the logs once, to find the segments that have the votes for each instance.
 func readBallots(folders []*Folder, from logStart) (*ballots, error) {
-	b := &ballots{maxBytes: windowBytes}
+	b := &ballots{maxBytes: windowBytes, promises: map[protocol.Ballot][]*Folder{}, damage: map[*Folder]wal.Position{}}
 	for _, f := range folders {
+		b.promise(f, f.State().Restored.Promised)
 		for _, v := range f.State().Restored.Votes {
 			b.locate(f, 0, v)
 		}
-		if err := f.votesInLog(from(f), func(at wal.Position, v protocol.Vote) error { b.locate(f, at.Segment, v); return nil }); err != nil && !f.missed.log {
+		if err := f.Log(from(f), func(e *LogEntry) error { b.survey(f, e); return nil }); err != nil && !f.missed.log {
 			f.reportLog(err) // the other stores may show enough
 		}
 		if err := cmp.Or(f.ctx.Err(), f.Err()); err != nil {
@@ -71,8 +75,31 @@ func readBallots(folders []*Folder, from logStart) (*ballots, error) {
 	return b, nil
 }
 
+// survey records what an entry of a log shows.
+func (b *ballots) survey(f *Folder, e *LogEntry) {
+	if _, earlier := b.damage[f]; e.Kind == wal.KindDamaged && !earlier {
+		b.damage[f] = e.At
+	}
+	if e.Kind != wal.KindRecord {
+		return
+	}
+	switch record := e.Record.(type) {
+	case *protocol.Voted:
+		b.locate(f, e.At.Segment, record.Vote)
+	case *protocol.Promised:
+		b.promise(f, record.Ballot)
+	}
+}
+
+func (b *ballots) promise(f *Folder, promised protocol.Ballot) {
+	if by := b.promises[promised]; !promised.IsZero() && !slices.Contains(by, f) {
+		b.promises[promised] = append(by, f)
+	}
+}
+
 // locate records that a segment has a vote.
 func (b *ballots) locate(f *Folder, segment uint64, v protocol.Vote) {
+	b.promise(f, v.Ballot) // rule 2
 	if n := len(b.segments); n == 0 || b.segments[n-1].folder != f || b.segments[n-1].number != segment {
 		b.segments = append(b.segments, votedSegment{folder: f, number: segment, lowest: v.Instance})
 	}
@@ -83,6 +110,16 @@ func (b *ballots) locate(f *Folder, segment uint64, v protocol.Vote) {
 	if DescribeValue(v.Value).Changes > 0 && !slices.Contains(b.changes, v.Instance) {
 		b.changes = append(b.changes, v.Instance)
 	}
+}
+
+// span returns the range of the instances with votes in a store. It is zero if there are none.
+func (b *ballots) span(f *Folder) (all protocol.Span) {
+	for _, s := range b.segments { // by ascending lowest
+		if s.folder == f {
+			all = protocol.Span{First: cmp.Or(all.First, s.lowest), Last: max(all.Last, s.highest)}
+		}
+	}
+	return all
 }
 
 // of returns the votes for an instance, by ascending ballot.

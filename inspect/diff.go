@@ -25,7 +25,7 @@ type Difference struct {
 	Foreign []string `json:"foreign,omitempty"`
 	// Copies are folders with the same acceptor's store, which counts once (rule 4).
 	Copies []string `json:"copies,omitempty"`
-	// Voters are the voting members according to the most advanced list; empty if no list has any.
+	// Voters are the voting members according to the most advanced list, or Options.Voters; empty: unknown.
 	Voters []protocol.NodeID `json:"voters"`
 	// Open is the number of instances with a vote that no store has applied. Decided is
 	// the number of those in which a majority of the voters voted in the same ballot.
@@ -99,6 +99,9 @@ func diff(folders []*Folder) (Difference, error) {
 			d.Nodes[i].Behind = new(uint64(furthest - *n.Applied))
 		}
 	}
+	if err := checkVoters(folders); err != nil {
+		return d, err
+	}
 	d.foreign(folders)
 	d.heads(folders)
 	d.votes(folders, furthest)
@@ -127,10 +130,15 @@ func (f *Folder) uncompared() []string {
 		f.missed.first*protocol.ChunkEntries, f.missed.end*protocol.ChunkEntries-1)}
 }
 
+// name returns the role and id of the store.
+func (f *Folder) name() string {
+	return fmt.Sprintf("%s %s", f.first.identity.Role, f.first.identity.ID)
+}
+
 func (f *Folder) nodeState() NodeState {
 	s := f.State()
 	n := NodeState{
-		Dir: f.dir, Name: fmt.Sprintf("%s %s", f.first.identity.Role, f.first.identity.ID), How: f.How(),
+		Dir: f.dir, Name: f.name(), How: f.How(),
 		Votes: len(s.OpenVotes()), Ballot: Ballot{s.Restored.Promised}, Unknown: f.Unknown(),
 	}
 	if s.HasSaved {
@@ -164,7 +172,7 @@ func (d *Difference) heads(folders []*Folder) {
 	first := map[protocol.Instance]*Folder{}
 	for _, f := range folders {
 		s := f.State()
-		if s.List == nil || s.SessionsOnly {
+		if !s.keepsList() {
 			continue
 		}
 		other, found := first[s.Saved.Applied]
@@ -191,7 +199,7 @@ func (f *Folder) comparableHead() []byte {
 func (d *Difference) lists(folders []*Folder) {
 	var earlier []*Folder
 	for _, f := range folders {
-		if s := f.State(); s.List == nil || s.SessionsOnly {
+		if !f.State().keepsList() {
 			continue
 		}
 		for _, other := range earlier {
@@ -341,7 +349,7 @@ func (d *Difference) votes(folders []*Folder, furthest protocol.Instance) {
 }
 
 // membership returns the voting members according to the most
-// advanced list that has any. known is false if there is none.
+// advanced list that has any, or else Options.Voters. known is false if there are none.
 func (d *Difference) membership(folders []*Folder) (m protocol.Membership, known bool) {
 	var furthest protocol.Instance
 	for _, f := range folders {
@@ -354,6 +362,10 @@ func (d *Difference) membership(folders []*Folder) (m protocol.Membership, known
 			m, known, furthest = said, true, s.Known.Applied()
 			d.Voters = protocol.IDs(members.Voters)
 		}
+	}
+	if named, err := protocol.NewQuorum(givenVoters(folders)...); err == nil && !known {
+		d.Voters = givenVoters(folders)
+		return protocol.Unchanging(named), true
 	}
 	return m, known
 }

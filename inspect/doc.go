@@ -11,6 +11,8 @@
 //	err = folder.Votes(visit)                    // and Decided, Entries, Sessions, Log
 //	summary, err := folder.Verify(ctx, report)   // reads everything
 //
+// [Summarize], [Diff], [Explain], [Find] and [ReadHistory] read the folders of several nodes together.
+//
 // Each problem is a [Finding]. All methods except Verify pass findings to Options.Report
 // and continue. They return only errors of visit, and errors after which they cannot
 // continue.

@@ -1,6 +1,9 @@
 package inspect
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"hash/crc32"
 
@@ -29,8 +32,8 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 	if s.SessionsOnly {
 		return nil
 	}
-	if s.List != nil { // earlier chunks may wait to be deleted, and have gaps
-		from = max(from, max(s.Known.Front().Floor, s.Images.Kept)*protocol.ChunkEntries)
+	if s.List != nil {
+		from = max(from, s.firstChunk()*protocol.ChunkEntries)
 	}
 	if s.List != nil && from >= s.Saved.ChunkCount*protocol.ChunkEntries {
 		return f.entriesInMemory(from, visit)
@@ -53,10 +56,49 @@ func (f *Folder) EntriesWithParts(from uint64, visit func(list.Entry) error) err
 	return f.entriesInMemory(from, visit)
 }
 
+// firstChunk returns the first chunk that Known needs. Earlier ones may wait to be deleted, and have gaps.
+func (s *State) firstChunk() uint64 { return max(s.Known.Front().Floor, s.Images.Kept) }
+
+// keepsList reports whether the store has a readable list with entries.
+func (s *State) keepsList() bool { return s.List != nil && !s.SessionsOnly }
+
+// errNoChunk is returned for a chunk that a store does not have, or that is damaged.
+var errNoChunk = errors.New("chunk not readable")
+
+// valuesOfChunk returns the selected values in a chunk of State.Known, or in its tail.
+func (f *Folder) valuesOfChunk(chunk uint64, selects selection) (values []placed, err error) {
+	s := f.State()
+	next := chunk * protocol.ChunkEntries
+	if !s.keepsList() || chunk < s.firstChunk() || next >= s.Known.Length() {
+		return nil, errNoChunk
+	}
+	end := min(next+protocol.ChunkEntries, s.Known.Length())
+	index := s.Known.View().ValuesBefore(chunk)
+	err = f.EntriesWithParts(next, func(e list.Entry) error {
+		if e.Index != next { // a damaged chunk was skipped
+			return errNoChunk
+		}
+		if !e.Fragment() {
+			if !e.Erased() && selects(e) {
+				values = append(values, placed{entry: e.Index, index: index, payload: bytes.Clone(e.Payload), part: e.Part})
+			}
+			index++
+		}
+		if next++; next == end {
+			return errStopped
+		}
+		return nil
+	})
+	if next < end {
+		return nil, cmp.Or(err, errNoChunk)
+	}
+	return values, nil
+}
+
 // entriesInMemory is EntriesWithParts for the entries after the stored chunks, which need no view.
 func (f *Folder) entriesInMemory(from uint64, visit func(list.Entry) error) error {
 	s := f.State()
-	if s.List == nil || s.SessionsOnly {
+	if !s.keepsList() {
 		return f.ctx.Err()
 	}
 	tail := max(from, s.Saved.ChunkCount*protocol.ChunkEntries)

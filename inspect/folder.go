@@ -15,6 +15,7 @@ import (
 	"paxos/internal/folder/diskread"
 	"paxos/internal/folder/pages"
 	"paxos/internal/sys/system"
+	"paxos/protocol"
 	"paxos/storage"
 	"paxos/vfs"
 )
@@ -28,6 +29,9 @@ type Options struct {
 	Context context.Context
 	// Progress, if not nil, is called several times a second during long work, with the bytes read so far.
 	Progress func(bytes int64)
+	// Voters are all voters of a cluster whose lists do not name them, as in examples/minimal. Diff, Summarize,
+	// Explain, Find and ReadHistory count votes with them; they affect neither State nor what is read from it.
+	Voters []protocol.NodeID
 }
 
 // Folder is a node's data folder, opened for inspection. It is not safe for concurrent use.
@@ -41,6 +45,7 @@ type Folder struct {
 	report func(Finding)
 	outage *outage
 	pace   *pace
+	voters []protocol.NodeID // Options.Voters, ascending
 
 	damage []Finding // reported damage without duplicates, at most maxDamage
 	state  *State    // result of State
@@ -53,7 +58,7 @@ type Folder struct {
 // store's format, and an error of class fs.ErrPermission if the user may not read all
 // of it. It opens damaged stores, even without their identity: see State and Verify.
 func Open(dir string, o Options) (*Folder, error) {
-	f := &Folder{dir: dir, ctx: o.Context, outage: new(outage)}
+	f := &Folder{dir: dir, ctx: o.Context, outage: new(outage), voters: slices.Sorted(slices.Values(o.Voters))}
 	if f.ctx == nil {
 		f.ctx = context.Background()
 	}

@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -75,6 +76,7 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 		lost   int                // an instance without votes
 		recent protocol.SessionID // still records its indexes
 		want   string
+		find   string // if Find, which goes in the order of both indexes and instances, has other ones
 	}{
 		"one value":                   {runs: runs{a}, want: "3?"},
 		"equal values":                {runs: runs{a, runOf(2, 1, "x"), b}, want: "3? 4? 5?"},
@@ -90,7 +92,7 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 		"a gap in equal values":       {runs: runs{a, b, runOf(1, 3, "x")}, lost: 4, want: "- - 5?"},
 		"a gap in recent values":      {runs: runs{a, b, runOf(1, 3, "x")}, lost: 4, recent: 1, want: "3? - 5?"},
 		"a recent failure":            {runs: runs{a, in(ifEmpty, runOf(2, 1, "x"))}, recent: 2, want: "3?"},
-		"a copy of a lost vote":       {runs: runs{runOf(2, 1, "x"), a, runOf(2, 1, "x")}, lost: 3, recent: 2, want: "5? 4?"}, // why a match is not a proof
+		"a copy of a lost vote":       {runs: runs{runOf(2, 1, "x"), a, runOf(2, 1, "x")}, lost: 3, recent: 2, want: "5? 4?", find: "- 4?"}, // why a match is not a proof
 	} {
 		t.Run(name, func(t *testing.T) {
 			var values uint64
@@ -117,6 +119,9 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 			}
 			if strings.Join(got, " ") != c.want {
 				t.Errorf("instances %v, want %s", got, c.want)
+			}
+			if got := foundInstances(t, all, "")[:values]; strings.Join(got, " ") != cmp.Or(c.find, c.want) {
+				t.Errorf("Find has the instances %v, want %s", got, cmp.Or(c.find, c.want))
 			}
 		})
 	}
@@ -204,17 +209,19 @@ func TestRandomIndexesAreFoundInTheirInstances(t *testing.T) {
 			}
 			m.checkpoint()
 		})
+		found := foundInstances(t, all, "")
 		for index, i := range truth {
-			got := instanceOf(t, all, uint64(index))
-			right := got == i.String()
-			switch {
-			case i <= unclear:
-				right = right || got == "-" || strings.HasSuffix(got, "?")
-			case unclear > 0 || len(all) == 1:
-				right = got == i.String()+"?"
-			}
-			if !right {
-				t.Errorf("seed %d: index %d is in instance %s, not %s", seed, index, i, got)
+			for by, got := range map[string]string{"ExplainIndex": instanceOf(t, all, uint64(index)), "Find": found[index]} {
+				right := got == i.String()
+				switch {
+				case i <= unclear:
+					right = right || got == "-" || strings.HasSuffix(got, "?")
+				case unclear > 0 || len(all) == 1:
+					right = got == i.String()+"?"
+				}
+				if !right {
+					t.Errorf("seed %d, %s: index %d is in instance %s, not %s", seed, by, index, i, got)
+				}
 			}
 		}
 	}

@@ -24,6 +24,14 @@ const (
 	VerdictNotReached Verdict = "not reached" // no store knows of it, or of a later one
 )
 
+// Further verdicts, on votes and their values. A Flight is decided, open or unknown. A Match has any of these, or is decided or open.
+const (
+	VerdictUnknown  Verdict = "unknown"  // these stores do not show the voters, or which value a checkpoint has applied
+	VerdictDropped  Verdict = "dropped"  // another value was decided for the instance
+	VerdictAppended Verdict = "appended" // it is in the list
+	VerdictTrimmed  Verdict = "trimmed"  // it was in the list
+)
+
 // Explanation is the result of Explain.
 type Explanation struct {
 	Instance protocol.Instance `json:"instance"`
@@ -130,7 +138,7 @@ func (r *replay) find(index uint64) (i protocol.Instance, matched *origin, err e
 	}
 	later := slices.DeleteFunc(slices.Clone(r.folders), func(f *Folder) bool {
 		s := f.State()
-		return s.List == nil || s.SessionsOnly || s.List.Values() <= index
+		return !s.keepsList() || s.List.Values() <= index
 	})
 	if len(later) == 0 {
 		return 0, nil, fmt.Errorf("%w: none of these stores keeps value %d; name the stores of more members", ErrNoInstance, index)
@@ -155,7 +163,7 @@ func (r *replay) explain(i protocol.Instance, matched *origin) (Explanation, err
 	e := Explanation{Instance: i, Values: []Proposal{}, Notes: r.copies}
 	var values []protocol.Value
 	for _, f := range r.folders {
-		w := Witness{Dir: f.dir, Name: f.nodeState().Name, Applied: f.State().Saved.Applied, Votes: []Cast{}}
+		w := Witness{Dir: f.dir, Name: f.name(), Applied: f.State().Saved.Applied, Votes: []Cast{}}
 		for _, b := range r.votes.of(i) {
 			if !slices.Contains(b.by, f) {
 				continue
@@ -206,15 +214,19 @@ func (r *replay) judge(e *Explanation) {
 		e.Reason = fmt.Sprintf("a majority voted in ballot %s: %s, of the voters %s", decided.ballot, names(e.Majority), names(voters))
 	case r.learned(i) != nil:
 		e.Verdict = VerdictDecided
-		e.Reason = fmt.Sprintf("the log of %s records the decision", r.learned(i).by[0].nodeState().Name)
+		e.Reason = fmt.Sprintf("the log of %s records the decision", r.learned(i).by[0].name())
 	case i <= furthest.Applied && len(r.votes.of(i)) == 0:
 		e.Verdict, e.Reason = VerdictCompacted, inCheckpoint+", so it is decided; no log has a vote for it any more"
+	case i <= furthest.Applied && r.lacksVoters():
+		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; "+noVoters
 	case i <= furthest.Applied && voters == nil:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; these stores no longer show which members voted on it"
 	case i <= furthest.Applied:
 		e.Verdict, e.Reason = VerdictDecided, inCheckpoint+"; the votes in these stores are too few to prove the value"
 	case i > r.votes.highest:
 		e.Verdict, e.Reason = VerdictNotReached, fmt.Sprintf("the highest instance in these stores is %s", max(r.applied, r.list.Applied(), r.votes.highest))
+	case r.lacksVoters():
+		e.Verdict, e.Reason = VerdictOpen, noVoters
 	case voters == nil:
 		e.Verdict, e.Reason = VerdictOpen, "these stores do not show which members vote on it"
 	default:

@@ -24,16 +24,61 @@ type origin struct {
 	seq      protocol.Seq
 }
 
+// traceSpans limits the trace for one payload to about 150 MiB.
+const traceSpans = 2 << 20
+
 // match returns the origin of a value in the checkpoint of a store, or nil if the votes do not show it.
 func (r *replay) match(f *Folder, index uint64) *origin {
-	checkpoint := f.State().List
-	values := f.valuesOfChunk(checkpoint.View().ChunkOfValue(index))
+	chunk := f.State().List.View().ChunkOfValue(index)
+	values, _ := f.valuesOfChunk(chunk, func(list.Entry) bool { return true }) // Folder.missed or Err records the error
 	at := slices.IndexFunc(values, func(p placed) bool { return p.index == index })
 	if at < 0 {
 		return nil
 	}
-	wanted := values[at]
-	t := newTrace(wanted.payload)
+	equal := func(e list.Entry) bool { return bytes.Equal(e.Payload, values[at].payload) }
+	for o := range r.origins(f, newTrace(equal, traceSpans), chunk) {
+		if o.index == index {
+			return &o
+		}
+	}
+	return nil
+}
+
+// origins iterates over the origins of the values that a new trace selects, as far as the
+// votes show them. It goes from the end of a store's checkpoint back to the start of a chunk.
+func (r *replay) origins(f *Folder, t *trace, firstChunk uint64) iter.Seq[origin] {
+	return func(yield func(origin) bool) {
+		checkpoint := f.State().List
+		c := r.candidates(t, checkpoint)
+		// The list may be far longer than the logs, so it is read only while commands are left.
+		for end := checkpoint.Length()/protocol.ChunkEntries + 1; end > firstChunk && len(c.recorded)+len(c.counted) > 0; end-- {
+			values, _ := f.valuesOfChunk(end-1, t.selects) // Folder.missed or Err records the error
+			for _, p := range slices.Backward(values) {
+				if p.entry >= checkpoint.Length() {
+					continue
+				}
+				if o, found := c.take(p); found && !yield(o) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// candidates are the applied commands that have not been paired with a value yet.
+type candidates struct {
+	recorded map[payloadAt]origin   // by entry; a session records those of its last commands, so they need no counting
+	counted  map[payloadSum][]*span // the others, in order
+}
+
+// payloadAt is a payload at an entry or an index.
+type payloadAt struct {
+	sum payloadSum
+	at  uint64
+}
+
+// candidates passes the votes up to a checkpoint through a trace.
+func (r *replay) candidates(t *trace, checkpoint *list.State) candidates {
 	var previous, gap protocol.Instance // gap is the last instance without votes
 	for i := range r.votes.after(0) {
 		if i > checkpoint.Applied() {
@@ -49,86 +94,68 @@ func (r *replay) match(f *Folder, index uint64) *origin {
 		gap = checkpoint.Applied()
 	}
 	spans := t.applied(checkpoint)
-	// A session records the entries of its last commands, so these need no counting.
-	for s, seq := range lastFirst(spans) {
-		if entry, ok := checkpoint.Result(s.session, seq); ok && entry == wanted.entry {
-			return &origin{index: index, instance: s.instance, session: s.session, seq: seq}
-		}
+	equal := map[payloadSum]int{}
+	for _, s := range spans {
+		equal[s.sum]++
 	}
-	// Each equal value in a gap would shift the count to another command.
-	if len(spans) > 1 {
-		spans = slices.DeleteFunc(spans, func(s *span) bool { return s.instance < gap && !s.conditional })
-	}
-	return f.countBack(spans, wanted)
-}
-
-// countBack pairs commands with the equal values of the list, from the last one back to the wanted one.
-func (f *Folder) countBack(spans []*span, wanted placed) (found *origin) {
-	if len(spans) == 0 { // the list may be far longer than the logs, so it is not read in vain
-		return nil
-	}
-	checkpoint := f.State().List
-	previous, stop := iter.Pull(f.equalValues(wanted))
-	defer stop()
-	value, more := previous()
-	for s, seq := range lastFirst(spans) {
-		entry, recorded := checkpoint.Result(s.session, seq)
-		_, failed := checkpoint.Failed(s.session, seq)
+	c := candidates{recorded: map[payloadAt]origin{}, counted: map[payloadSum][]*span{}}
+	won := map[payloadAt]bool{}
+	for _, s := range spans {
+		c.moveRecorded(s, checkpoint)
 		switch {
-		case !more, found != nil && !s.conditional:
-			return found
-		case failed, recorded && entry != value.entry, s.conditional && s.lastIndex-uint64(s.last-seq) != value.index:
-			// It was appended elsewhere, or not at all.
-		case value.index > wanted.index:
-			value, more = previous()
-		default:
-			found = &origin{index: wanted.index, instance: s.instance, session: s.session, seq: seq}
-			more = s.conditional // of batches that race for one index, the earliest wins
-		}
-	}
-	return found
-}
-
-// lastFirst iterates backwards over the commands of some spans.
-func lastFirst(spans []*span) iter.Seq2[*span, protocol.Seq] {
-	return func(yield func(*span, protocol.Seq) bool) {
-		for _, s := range slices.Backward(spans) {
-			for seq := s.last; seq >= s.first; seq-- {
-				if !yield(s, seq) {
-					return
-				}
+		case s.last < s.first:
+			continue
+		case s.conditional: // of batches that race for one index, the earliest wins
+			race := payloadAt{sum: s.sum, at: s.lastIndex - uint64(s.last-s.first)}
+			if won[race] {
+				continue
 			}
+			won[race] = true
+		case s.instance < gap && equal[s.sum] > 1: // each equal value in a gap would shift the count to another command
+			continue
+		}
+		c.counted[s.sum] = append(c.counted[s.sum], s)
+	}
+	return c
+}
+
+// moveRecorded removes the commands from the end of a span whose results a checkpoint has.
+func (c *candidates) moveRecorded(s *span, checkpoint *list.State) {
+	for s.first <= s.last {
+		entry, recorded := checkpoint.Result(s.session, s.last)
+		if _, failed := checkpoint.Failed(s.session, s.last); !recorded && !failed {
+			return
+		}
+		if o := s.pop(); recorded {
+			c.recorded[payloadAt{sum: s.sum, at: entry}] = o
 		}
 	}
 }
 
-// equalValues iterates over the values with the wanted payload, from the end of the checkpoint back to the wanted value's chunk.
-func (f *Folder) equalValues(wanted placed) iter.Seq[placed] {
-	return func(yield func(placed) bool) {
-		tail := f.State().List.Length() / protocol.ChunkEntries
-		for back := range tail - wanted.entry/protocol.ChunkEntries + 1 {
-			for _, p := range slices.Backward(f.valuesOfChunk(tail - back)) {
-				if bytes.Equal(p.payload, wanted.payload) && !yield(p) {
-					return
-				}
-			}
+// take returns the origin of a value. The values must come in descending order.
+func (c *candidates) take(p placed) (o origin, found bool) {
+	key := payloadAt{sum: sumOf(p.payload), at: p.entry}
+	o, found = c.recorded[key]
+	delete(c.recorded, key)
+	spans := c.counted[key.sum]
+	for !found && len(spans) > 0 {
+		s := spans[len(spans)-1]
+		found = !s.conditional || s.lastIndex == p.index // otherwise it was not appended
+		if o = s.pop(); s.last < s.first {
+			spans = spans[:len(spans)-1]
 		}
 	}
+	if c.counted[key.sum] = spans; len(spans) == 0 {
+		delete(c.counted, key.sum)
+	}
+	o.index = p.index
+	return o, found
 }
 
-// valuesOfChunk returns the values in a chunk of the checkpoint, or in its tail. It returns none if the chunk is missing.
-func (f *Folder) valuesOfChunk(chunk uint64) (values []placed) {
-	checkpoint := f.State().List
-	first := checkpoint.View().ValuesBefore(chunk)
-	end := min((chunk+1)*protocol.ChunkEntries, checkpoint.Length())
-	_ = f.EntriesWithParts(chunk*protocol.ChunkEntries, func(e list.Entry) error { // Folder.missed or Err records any other error than the one below
-		if e.Index < end && !e.Fragment() {
-			values = append(values, placed{entry: e.Index, index: first + uint64(len(values)), payload: bytes.Clone(e.Payload)})
-		}
-		if e.Index+1 >= end {
-			return errStopped
-		}
-		return nil
-	})
-	return values
+// pop removes the last command, and returns it without an index.
+func (s *span) pop() origin {
+	o := origin{instance: s.instance, session: s.session, seq: s.last}
+	s.last--
+	s.lastIndex--
+	return o
 }

@@ -1,16 +1,16 @@
 package inspect
 
 import (
-	"fmt"
 	"slices"
 
 	"paxos/list"
 	"paxos/protocol"
 )
 
-// Overview is what the stores of a cluster show together. If they do not agree, it has only the Difference.
+// Overview is what the stores of a cluster show together. If they do not agree, it has only the Difference and Stores.
 type Overview struct {
 	Difference
+	Stores []Progress // in the order of Nodes
 
 	// Length counts the values, as clients do, up to the first instance that these stores do not prove.
 	Length   uint64
@@ -20,11 +20,20 @@ type Overview struct {
 	Caveats  []string  // why more may be decided or differ, other than damage; for people
 }
 
+// Progress is how far one store is.
+type Progress struct {
+	Dir     string  `json:"dir"`
+	Name    string  `json:"name"` // role and id
+	Process Process `json:"process"`
+	Length  *uint64 `json:"length"` // of its list, as clients count it; nil: it keeps none, or that cannot be read
+	Lacks   *uint64 `json:"lacks"`  // the values that the longest list in a store has more
+}
+
 // Flight is a range of instances with one verdict that have votes, and that no store has applied.
 type Flight struct {
-	protocol.Span
-	Verdict Verdict      // decided or open
-	Values  fmt.Stringer // as in Preview: the decided values, or those of the highest ballot
+	Instances
+	Verdict Verdict `json:"verdict"` // decided, open or unknown
+	Values  Values  `json:"values"`  // the decided values, or those of the highest ballot
 }
 
 // Summarize returns an overview of some stores. It compares them as Diff does, and searches
@@ -40,15 +49,14 @@ func overview(folders []*Folder) (o Overview, err error) {
 		o.readList(r)
 		o.readFlights(r)
 	}
+	o.Stores = progressOf(folders)
 	if o.Difference, err = diff(folders); err != nil || o.Result == DoNotAgree {
-		return Overview{Difference: o.Difference}, err
+		return Overview{Difference: o.Difference, Stores: o.Stores}, err
 	}
 	if replayErr != nil {
 		return o, replayErr
 	}
-	if absent := slices.DeleteFunc(r.voters(r.list.Applied()+1), r.hasVoter); len(absent) > 0 {
-		o.Caveats = append(o.Caveats, fmt.Sprintf("the votes of %s were not read, so more may be decided", names(absent)))
-	}
+	o.Caveats = r.caveats()
 	for _, f := range folders {
 		for _, text := range f.uncompared() {
 			o.Caveats = append(o.Caveats, f.dir+": "+text)
@@ -56,14 +64,32 @@ func overview(folders []*Folder) (o Overview, err error) {
 		if f.first.unreachable != "" {
 			o.Caveats = append(o.Caveats, f.dir+": "+f.How())
 		}
-		if f.missed.log {
-			o.Caveats = append(o.Caveats, f.dir+": the store changed before its log was read, so only its last vote for each instance was counted")
-		}
 		for _, x := range f.marks() {
 			o.Caveats = append(o.Caveats, x.String())
 		}
 	}
 	return o, r.err()
+}
+
+func progressOf(folders []*Folder) []Progress {
+	all := make([]Progress, len(folders))
+	var longest uint64
+	for n, f := range folders {
+		all[n] = Progress{Dir: f.dir, Name: f.name(), Process: f.Process()}
+		switch s := f.State(); {
+		case s.keepsList():
+			all[n].Length = new(s.Known.Values())
+			longest = max(longest, s.Known.Values())
+		case s.HasSaved && s.Saved.HeadBytes == 0 && s.Decided() == 0: // a program may write no head before its first checkpoint
+			all[n].Length = new(uint64(0))
+		}
+	}
+	for n, p := range all {
+		if p.Length != nil {
+			all[n].Lacks = new(longest - *p.Length)
+		}
+	}
+	return all
 }
 
 // readList applies the proven instances after the most advanced checkpoint.
@@ -80,9 +106,6 @@ func (o *Overview) readList(r *replay) {
 		}
 		r.step()
 	}
-	if r.unsupported {
-		o.Caveats = append(o.Caveats, fmt.Sprintf("this program cannot apply instance %s; use the version that wrote it", r.list.Applied()))
-	}
 	o.Last = slices.DeleteFunc(o.Last, func(c Command) bool { return *c.Index < o.First })
 }
 
@@ -90,7 +113,7 @@ func (o *Overview) readList(r *replay) {
 func (o *Overview) keepLast(values []placed) {
 	for _, v := range lastShown(values) {
 		if len(o.Last) == 0 || v.index > *o.Last[len(o.Last)-1].Index {
-			text := shorten(list.Entry{Payload: v.payload, Part: v.part}, lineWidth)
+			text := shorten(v.asEntry(), lineWidth)
 			o.Last = lastShown(append(o.Last, Command{Index: &v.index, Text: text}))
 		}
 	}
@@ -129,21 +152,18 @@ func (o *Overview) readFlights(r *replay) {
 		applied = max(applied, f.State().Decided())
 	}
 	var last *Flight
-	var values *preview // of last
 	for i := range r.votes.after(applied) {
-		next := Flight{Span: protocol.Span{First: i}, Verdict: VerdictDecided}
+		next := Flight{Instances: Instances{First: i}, Verdict: VerdictDecided}
 		b := r.majority(i)
 		if votes := r.votes.of(i); b == nil {
 			b = votes[len(votes)-1]
-			next.Verdict = VerdictOpen
+			next.Verdict = r.unproven(i)
 		}
 		if last == nil || last.Last+1 != i || last.Verdict != next.Verdict {
-			values = new(preview)
-			next.Values = values
 			o.InFlight = append(o.InFlight, next)
 			last = &o.InFlight[len(o.InFlight)-1]
 		}
 		last.Last = i
-		values.add(b.value)
+		last.Values.add(b.value)
 	}
 }

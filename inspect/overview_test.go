@@ -47,9 +47,6 @@ func checkOverview(t *testing.T, want string, folders ...*Folder) {
 
 func TestTheOverviewClaimsOnlyWhatTheStoresProve(t *testing.T) {
 	all := storesOf(t, 3, func(id int, m *maker) {
-		voteIn := func(round int, i protocol.Instance, v protocol.Value) {
-			m.commit(&protocol.Voted{Vote: protocol.Vote{Ballot: protocol.Ballot{Round: uint64(round), Proposer: 2, Incarnation: 1}, Instance: i, Value: v}})
-		}
 		m.decide(m.words("a", "b"))
 		m.checkpoint()
 		m.vote(m.words("c"))
@@ -57,10 +54,10 @@ func TestTheOverviewClaimsOnlyWhatTheStoresProve(t *testing.T) {
 		if id < 3 {
 			m.vote(d)
 		}
-		voteIn(4, 6, nil)
-		voteIn(4, 8, nil)
-		voteIn(4+id, 4, d) // a later vote does not undo a decision
-		voteIn(4+id, 5, m.words(fmt.Sprint(id)))
+		m.voteIn(4, 6, nil)
+		m.voteIn(4, 8, nil)
+		m.voteIn(4+id, 4, d) // a later vote does not undo a decision
+		m.voteIn(4+id, 5, m.words(fmt.Sprint(id)))
 	})
 	checkOverview(t, `agree, length 4 1="b" 2="c" 3="d" | 3-4 decided "c", "d" | 5-5 open 3 | 6-6 decided no-op | 8-8 decided no-op`, all...)
 	checkOverview(t, `agree, length 2 0="a" 1="b" | 3-6 open "c", "d", 1 | 8-8 open no-op | the votes of 2 and 3 were not read, so more may be decided`, all[0], all[0])
@@ -190,4 +187,23 @@ func TestTheOverviewOfADamagedStoreIsNotComplete(t *testing.T) {
 	check(3300)
 	must(t, os.Remove(path))
 	check(0)
+}
+
+func TestTheOverviewCountsTheValuesThatEachStoreLacks(t *testing.T) {
+	all := storesOf(t, 3, func(id int, m *maker) {
+		m.decide(valueOf(runOf(1, 1, "~ a")))
+		if id != 2 {
+			m.decide(valueOf(runOf(1, 3, "b c")))
+		}
+		m.checkpoint()
+	})
+	o, err := Summarize(append(all, storesWithoutVoters(t, 1, false)...))
+	must(t, err)
+	var got string
+	for _, s := range o.Stores {
+		got += fmt.Sprintf("%d+%d ", *s.Length, *s.Lacks)
+	}
+	if want := "3+0 1+2 3+0 0+3 "; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
 }

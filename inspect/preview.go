@@ -23,18 +23,18 @@ const (
 
 // Preview returns the first commands of a value, escaped and shortened, and counts its other contents.
 func Preview(v protocol.Value) string {
-	var p preview
+	var p Values
 	p.add(v)
 	return p.String()
 }
 
-// preview is Preview for the values of several instances.
-type preview struct {
+// Values is Preview for the values of several instances. In JSON it is that text.
+type Values struct {
 	first []string
 	total Value
 }
 
-func (p *preview) add(v protocol.Value) {
+func (p *Values) add(v protocol.Value) {
 	p.total.add(v)
 	for run := range runsOf(v) {
 		for e := range list.WithParts(0, run.Block) {
@@ -46,7 +46,10 @@ func (p *preview) add(v protocol.Value) {
 	}
 }
 
-func (p *preview) String() string {
+// MarshalText returns String.
+func (p Values) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
+
+func (p Values) String() string {
 	commands := strings.Join(p.first, ", ")
 	if more := p.total.Commands - len(p.first); more > 0 {
 		commands += fmt.Sprintf(" and %s more", terminal.Number(more))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -36,6 +37,10 @@ type placed struct {
 	part         bool // see list.Entry
 }
 
+func (p placed) asEntry() list.Entry {
+	return list.Entry{Index: p.entry, Payload: p.payload, Part: p.part}
+}
+
 // newReplay reads the stores, and begins as restart does.
 func newReplay(folders []*Folder, from logStart, earlyEnough func(*Folder) bool) (*replay, error) {
 	for _, f := range folders {
@@ -44,6 +49,9 @@ func newReplay(folders []*Folder, from logStart, earlyEnough func(*Folder) bool)
 	var d Difference
 	if d.foreign(folders); len(d.Foreign) > 0 {
 		return nil, errors.New(d.Foreign[0] + "; name the stores of one cluster")
+	}
+	if err := checkVoters(folders); err != nil {
+		return nil, err
 	}
 	votes, err := readBallots(folders, from)
 	if err != nil {
@@ -83,9 +91,32 @@ func (r *replay) restart(earlyEnough func(*Folder) bool) error {
 func (r *replay) err() error {
 	err := r.votes.err
 	for _, f := range r.folders {
-		err = cmp.Or(err, f.Err())
+		err = cmp.Or(err, f.ctx.Err(), f.Err())
 	}
 	return err
+}
+
+// caveats returns why there may be more votes and decisions than the replay has seen, for people.
+func (r *replay) caveats() (reasons []string) {
+	voters := r.voters(r.list.Applied() + 1)
+	if absent := slices.DeleteFunc(voters, r.hasVoter); len(absent) > 0 {
+		reasons = append(reasons, fmt.Sprintf("the votes of %s were not read, so more may be decided", names(absent)))
+	}
+	if r.lacksVoters() {
+		reasons = append(reasons, noVoters)
+	}
+	if r.unsupported {
+		reasons = append(reasons, fmt.Sprintf("this program cannot apply instance %s; use the version that wrote it", r.list.Applied()))
+	}
+	for _, f := range r.folders {
+		if f.missed.log {
+			reasons = append(reasons, f.dir+": the store changed before its log was read, so only its last vote for each instance was counted")
+		}
+		if at, damaged := r.votes.damage[f]; damaged && len(f.damage) == 0 { // before the checkpoint, it is no Finding
+			reasons = append(reasons, fmt.Sprintf("%s: damage in the log, from %s on, may hide promises and votes", f.dir, at))
+		}
+	}
+	return reasons
 }
 
 // run applies instances until done returns true, or the next value is unknown.
@@ -171,54 +202,6 @@ func (r *replay) inList(values []placed) bool {
 		})
 		return len(rest) == 0
 	})
-}
-
-// voters returns the members that vote on an instance, or nil if the stores do not show them.
-func (r *replay) voters(i protocol.Instance) []protocol.NodeID {
-	lists := []*list.State{r.list}
-	for _, f := range r.folders {
-		lists = append(lists, f.State().List)
-	}
-	for _, s := range lists {
-		if s == nil {
-			continue
-		}
-		// A list lacks the changes that are decided after it. They govern from Alpha instances later on (rule 13).
-		// The stores cannot show those that a checkpoint has compacted.
-		unapplied := func(at protocol.Instance) bool { return at > s.Applied() && at+protocol.Alpha <= i }
-		if slices.ContainsFunc(r.votes.changes, unapplied) || s.Applied() < r.applied && unapplied(s.Applied()+1) {
-			continue
-		}
-		switch m := s.Members(); {
-		case len(m.Voters) > 0 && i >= m.From:
-			return protocol.IDs(m.Voters)
-		case m.Changing() && i >= m.OldFrom:
-			return protocol.IDs(m.Old)
-		}
-	}
-	return nil
-}
-
-// counted returns the distinct voters among the votes of a ballot (rule 4).
-func (r *replay) counted(b *ballot, voters []protocol.NodeID) []protocol.NodeID {
-	return slices.DeleteFunc(slices.Clone(voters), func(id protocol.NodeID) bool {
-		return !slices.ContainsFunc(b.by, func(f *Folder) bool { return r.counts[f] && f.first.identity.ID == id })
-	})
-}
-
-func (r *replay) hasVoter(id protocol.NodeID) bool {
-	return len(r.counted(&ballot{by: r.folders}, []protocol.NodeID{id})) > 0
-}
-
-// majority returns the first ballot in which a majority has voted for an instance, or nil.
-func (r *replay) majority(i protocol.Instance) *ballot {
-	voters := r.voters(i)
-	for _, b := range r.votes.of(i) {
-		if len(r.counted(b, voters)) > len(voters)/2 {
-			return b
-		}
-	}
-	return nil
 }
 
 // runsOf iterates over the runs in a value, up to its first malformed item, which Items reports.

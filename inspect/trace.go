@@ -1,19 +1,20 @@
 package inspect
 
 import (
-	"bytes"
+	"hash/maphash"
 	"slices"
 
 	"paxos/list"
 	"paxos/protocol"
 )
 
-// trace finds the applied commands with some payload in a series of decided values. It follows
+// trace finds some of the applied commands in a series of decided values. It follows
 // the apply rule of package list, but unlike a list.State it need not know the sessions at the start.
 type trace struct {
-	payload  []byte
+	selects  selection
 	spans    []*span // in the order of their first commands
-	maxSpans int
+	maxSpans int     // beyond it, the oldest commands are not found (rule 8)
+	dropped  bool    // that has happened
 	newest   map[protocol.SessionID]*span
 	held     protocol.Run // the parts so far of an atomic batch
 }
@@ -25,17 +26,24 @@ type span struct {
 	seen        protocol.Seq // the highest seq of the session in the spans before this one
 	reached     protocol.Seq // the session had applied at least this seq before the span
 
-	equal       bool // the commands have the payload, and are in one run; the other fields matter only then
-	conditional bool // they are in a batch that succeeds only if command last gets lastIndex
+	sum         payloadSum // of the commands, which are equal and in one run; 0: they are not selected, and the other fields do not matter
+	conditional bool       // they are in a batch that succeeds only if command last gets lastIndex
 	lastIndex   uint64
 	instance    protocol.Instance
 }
 
-// traceSpans limits a trace to about 150 MiB (rule 8). Beyond it, the oldest commands are not found.
-const traceSpans = 2 << 20
+// selection reports whether an entry is of interest. It is never asked about a fragment.
+type selection func(list.Entry) bool
 
-func newTrace(payload []byte) *trace {
-	return &trace{payload: payload, maxSpans: traceSpans, newest: map[protocol.SessionID]*span{}}
+// payloadSum stands for a payload. It is never 0.
+type payloadSum uint64
+
+var payloadSeed = maphash.MakeSeed()
+
+func sumOf(payload []byte) payloadSum { return payloadSum(maphash.Bytes(payloadSeed, payload) | 1) }
+
+func newTrace(selects selection, maxSpans int) *trace {
+	return &trace{selects: selects, maxSpans: maxSpans, newest: map[protocol.SessionID]*span{}}
 }
 
 // addValue adds the runs of an instance. A batch counts as one run, in the instance of its last part.
@@ -62,15 +70,18 @@ func (t *trace) addRun(i protocol.Instance, run protocol.Run) {
 	}
 	s := t.newest[run.Session]
 	if s == nil {
-		s = &span{equal: true} // the run does not extend such a span
+		s = &span{sum: 1} // the run does not extend such a span
 	}
 	index := run.Batch.Length + uint64(run.First-run.Batch.First)
 	for e := range list.WithParts(uint64(run.First), run.Block) {
 		seq := protocol.Seq(e.Index)
-		equal := !e.Fragment() && bytes.Equal(e.Payload, t.payload)
+		var sum payloadSum
+		if !e.Fragment() && t.selects(e) {
+			sum = sumOf(e.Payload)
+		}
 		// Other payloads only advance the session, so one span covers any number of their runs.
-		if s.equal != equal || s.last+1 != seq || equal && seq == run.First {
-			s = &span{session: run.Session, first: seq, seen: max(s.seen, s.last), equal: equal, conditional: run.Batch.Conditional, instance: i}
+		if s.sum != sum || s.last+1 != seq || sum != 0 && seq == run.First {
+			s = &span{session: run.Session, first: seq, seen: max(s.seen, s.last), sum: sum, conditional: run.Batch.Conditional, instance: i}
 			t.spans = append(t.spans, s)
 		}
 		s.last = seq
@@ -85,13 +96,14 @@ func (t *trace) addRun(i protocol.Instance, run protocol.Run) {
 // dropOldest drops the first quarter of the spans.
 func (t *trace) dropOldest() {
 	t.spans = slices.Delete(t.spans, 0, len(t.spans)/4)
+	t.dropped = true
 	clear(t.newest)
 	for _, s := range t.spans {
 		t.newest[s.session] = s
 	}
 }
 
-// applied returns the commands with the payload that were applied, in order. checkpoint is the list after the last value.
+// applied returns the selected commands that were applied, in order. checkpoint is the list after the last value.
 func (t *trace) applied(checkpoint *list.State) (spans []*span) {
 	// Going back, find the lowest seq from which the remaining spans take a session to its checkpoint.
 	// That distinguishes a span ahead of its turn, which is sent again, from a span after missing votes.
@@ -118,7 +130,7 @@ func (t *trace) applied(checkpoint *list.State) (spans []*span) {
 		}
 		last[s.session] = s.last
 		s.first = next
-		if s.equal {
+		if s.sum != 0 {
 			spans = append(spans, s)
 		}
 	}

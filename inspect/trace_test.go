@@ -8,8 +8,7 @@ import (
 )
 
 func TestAFullTraceKeepsTheNewestCommandsWithItsPayload(t *testing.T) {
-	trace := newTrace([]byte("x"))
-	trace.maxSpans = 8
+	trace := newTrace(func(e list.Entry) bool { return string(e.Payload) == "x" }, 8)
 	for n := 1; n <= 100; n++ {
 		word := "x"
 		if n > 50 {

@@ -46,7 +46,10 @@ func newMakerOf(t testing.TB, dir string, id protocol.NodeID, segment int64, vot
 	for _, v := range voters {
 		members = append(members, protocol.Member{ID: v, Address: fmt.Sprintf("%c:1", 'a'+rune(v)-1)})
 	}
-	m.list = list.New(list.Options{Members: list.FirstMembers(members)})
+	m.list = list.New(list.Options{})
+	if members != nil {
+		m.list = list.New(list.Options{Members: list.FirstMembers(members)})
+	}
 	store, _, err := storage.Open(storage.Options{
 		Dir: dir, Init: true, SegmentBytes: segment, Want: storage.Identity{Cluster: 7, Role: protocol.RoleServer, ID: id},
 	})
