@@ -74,7 +74,7 @@ func inspected(t *testing.T, args ...string) (code int, out, errOut string) {
 
 func inspectCommands(dir string) [][]string {
 	var all [][]string
-	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "checkpoint", "verify", "stats"} {
+	for _, name := range []string{"store", "wal", "promises", "votes", "decided", "list", "sessions", "checkpoint", "verify", "stats", "history"} {
 		all = append(all, []string{name, dir})
 	}
 	return append(all, []string{"diff", dir, dir}, []string{"votes", dir, "--instance", "3"}, []string{"wal", dir, "--raw", "--from", "1:100", "--to", "1:500"})
@@ -334,6 +334,8 @@ func TestInspectReadsAServerWhileItRunsAndAfterAKill(t *testing.T) {
 		prints(t, []string{"inspect", s.Dir()}, "server 1     "+process+" ", "only one", " 3 values\n", "index 2  7\n")
 		contains(t, s.paxos("inspect", "list", s.DataDir(1)), " 2  7\n")
 		contains(t, s.paxos("inspect", "store", s.DataDir(1)), "3 entries")
+		prints(t, []string{"inspect", "find", "7", s.Dir()}, " 1        appended  7\n")
+		prints(t, []string{"inspect", "history", s.Dir()}, "when the store was made", "1  led ")
 		s.paxos("inspect", "verify", s.DataDir(1))
 	}
 	inspectAll("running")

@@ -154,6 +154,7 @@ func (w *readWorld) readers() [][]string {
 	readers := [][]string{
 		{"inspect", "list", dir, "--json"}, {"export", dir, "--indexes"}, {"backup", dir, "-"},
 		{"inspect", all}, {"inspect", "instance", "3", all}, {"inspect", "votes", dir, "--instance", "3"},
+		{"inspect", "find", "00 x", all}, {"inspect", "history", all},
 	}
 	for _, name := range []string{"store", "verify", "wal", "promises", "votes", "decided", "sessions", "checkpoint", "stats"} {
 		readers = append(readers, []string{"inspect", name, dir})

@@ -56,6 +56,8 @@ var readers = []reader{
 	{"inspect checkpoint DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect decided DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect diff DIR OTHER", memberRuns | memberRests, "they agree", cli.ExitOK},
+	{"inspect find 7 DIR OTHER", memberRuns | memberRests, "appended  7", cli.ExitOK},
+	{"inspect history DIR OTHER", memberRuns | memberRests, "PROMISED BY", cli.ExitOK},
 	{"inspect instance 1 DIR OTHER", memberRuns | memberRests, "instance 1 is", cli.ExitOK},
 	{"inspect list DIR", memberRuns | memberRests, "", cli.ExitOK},
 	{"inspect promises DIR", memberRuns | memberRests, "", cli.ExitOK},

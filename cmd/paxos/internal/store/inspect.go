@@ -40,9 +40,11 @@ at first. A summary starts again, and exits with 1 if the store keeps changing.
 
 Without a command, it runs "store" for the folder of one node. For several, or a folder that
 contains them, it prints an overview: which processes run or were killed, whether the stores
-agree, the end of the list, the values in flight, and damage. With --json, it runs "store"
-for one store, and "diff" for several.`,
+agree, which are behind, the end of the list, the values in flight, and damage. With --json,
+the overview is the field "overview" in the object of "store" for one store, or else of "diff".`,
 		Example: `  paxos inspect paxos-data/
+  paxos inspect find 'order 17' paxos-data
+  paxos inspect history paxos-data
   paxos inspect verify paxos-data
   paxos inspect wal paxos-data/server-1 --json | head
   paxos inspect instance 6 paxos-data
@@ -51,8 +53,8 @@ for one store, and "diff" for several.`,
 		Args:        beginsWithPath,
 		RunE:        cli.Action(f.summarize),
 	}
-	f.register(cmd)
-	cmd.AddCommand(newInspectStore(f), newInspectVerify(f), newInspectWal(f), newInspectPromises(f), newInspectVotes(f), newInspectDecided(f), newInspectInstance(f),
+	f.registerForCluster(cmd)
+	cmd.AddCommand(newInspectFind(f), newInspectHistory(f), newInspectStore(f), newInspectVerify(f), newInspectWal(f), newInspectPromises(f), newInspectVotes(f), newInspectDecided(f), newInspectInstance(f),
 		newInspectList(f), newInspectSessions(f), newInspectCheckpoint(f), newInspectDiff(f), newInspectStats(f))
 	return cmd
 }
@@ -72,10 +74,10 @@ func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(stores) == 0:
 		return cmd.Help()
-	case len(stores) == 1 && (f.json || stores[0] == args[0]):
+	case len(stores) == 1 && stores[0] == args[0] && f.voters == nil:
 		return f.withFolder(cmd, stores[0], showStore)
 	case f.json:
-		return f.diff(cmd, stores)
+		return f.withFolders(cmd, stores, (*inspection).overviewJSON)
 	}
 	return f.withFolders(cmd, stores, func(l *inspection, folders []*inspect.Folder) error {
 		return l.overview(folders, terminal.ShellWords(args...))
@@ -84,13 +86,20 @@ func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 
 // inspectFlags are the flags of all inspect commands. Each command has its own copy.
 type inspectFlags struct {
-	json bool
+	json   bool
+	voters []int
 
 	lowerPriority func() // see NewInspect
 }
 
 func (f *inspectFlags) register(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.json, "json", false, "print the result in JSON: a single object, or one object per line")
+}
+
+// registerForCluster is register for a command that counts the votes of several stores.
+func (f *inspectFlags) registerForCluster(cmd *cobra.Command) {
+	f.register(cmd)
+	cmd.Flags().IntSliceVar(&f.voters, "voters", nil, "`IDS` of all voters, separated by commas, for stores that do not name them, such as those of examples/minimal")
 }
 
 // exitsOfInspect documents the exit codes of a command that inspects folders.
@@ -123,7 +132,7 @@ func (f *inspectFlags) withFolder(cmd *cobra.Command, dir string, show func(*ins
 // open opens a folder whose findings and progress l shows.
 func (l *inspection) open(dir string) (*inspect.Folder, error) {
 	progress := func(bytes int64) { l.status.Update("reading %s: %s", dir, cli.BytesText(bytes)) }
-	folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: l.cmd.Context(), Progress: progress})
+	folder, err := inspect.Open(dir, inspect.Options{Report: l.report, Context: l.cmd.Context(), Progress: progress, Voters: l.voters})
 	if err != nil {
 		return nil, cli.Fail(cli.StoreExitCode(err), cli.ReadableCancel(err))
 	}
@@ -136,6 +145,7 @@ type inspection struct {
 	folder  *inspect.Folder
 	out     *bufio.Writer
 	json    bool
+	voters  []protocol.NodeID
 	damaged int
 	places  []inspect.Finding // what is damaged, at most maxListed
 	single  bool              // the output is one object, with its own list of damage
@@ -292,7 +302,12 @@ func (l *inspection) heading(columns string, names ...any) {
 
 // unknown prints why the node may know more than its store shows: on stderr if the output is JSON.
 func (l *inspection) unknown() {
-	for _, reason := range l.folder.Unknown() {
+	l.notes(l.folder.Unknown())
+}
+
+// notes prints notes below the output, or on stderr if that is JSON.
+func (l *inspection) notes(notes []string) {
+	for _, reason := range notes {
 		if l.json {
 			fmt.Fprintf(l.cmd.ErrOrStderr(), "note: %s\n", reason)
 		}

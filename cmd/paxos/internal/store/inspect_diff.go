@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/spf13/cobra"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/inspect"
 	"paxos/internal/sys/terminal"
+	"paxos/protocol"
 )
 
 func newInspectDiff(f inspectFlags) *cobra.Command {
@@ -31,7 +33,7 @@ the entries that a running node has trimmed before they were compared.`,
 		Args: cobra.MinimumNArgs(1),
 	}
 	cmd.RunE = cli.Action(f.diff)
-	f.register(cmd)
+	f.registerForCluster(cmd)
 	return cmd
 }
 
@@ -51,6 +53,12 @@ func (f *inspectFlags) diff(cmd *cobra.Command, args []string) error {
 // withFolders opens the stores in some folders, calls show, and reports at the end whether anything was damaged.
 func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(*inspection, []*inspect.Folder) error) error {
 	l := f.begin(cmd)
+	for _, id := range f.voters {
+		if id < 1 || id > math.MaxInt32 {
+			return cli.Fail(cli.ExitUsage, fmt.Errorf("--voters: %d is not an id; want the ids of all voters, as in --voters 1,2,3", id))
+		}
+		l.voters = append(l.voters, protocol.NodeID(id))
+	}
 	var folders []*inspect.Folder
 	defer func() {
 		for _, folder := range folders {
@@ -64,7 +72,11 @@ func (f *inspectFlags) withFolders(cmd *cobra.Command, dirs []string, show func(
 		}
 		folders = append(folders, folder)
 	}
-	return l.end(show(l, folders))
+	err := show(l, folders)
+	if errors.Is(err, inspect.ErrVoters) {
+		err = cli.Fail(cli.ExitUsage, err)
+	}
+	return l.end(err)
 }
 
 // storesIn replaces each folder that only holds the folders of nodes by those folders.
@@ -136,7 +148,7 @@ func openVotes(d inspect.Difference) string {
 	case d.Open == 0:
 		return "no votes above the lists"
 	case len(d.Voters) == 0:
-		return text + "; no readable list names the voters, so it is unknown which are decided"
+		return text + "; no readable list names the voters, so it is unknown which are decided; name all voters, as in --voters 1,2,3"
 	}
 	return text + fmt.Sprintf(", %d of them decided according to these stores (%s)", d.Decided, terminal.Count(len(d.Voters), "voter", "voters"))
 }

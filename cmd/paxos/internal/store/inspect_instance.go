@@ -65,7 +65,7 @@ is matched with the remaining votes, and a note states that the instance is not 
 			return l.explanation(e, only)
 		})
 	})
-	f.register(cmd)
+	f.registerForCluster(cmd)
 	cmd.Flags().BoolVar(&byIndex, "index", false, "N is the index of a value in the list")
 	return cmd
 }
@@ -100,9 +100,7 @@ func (l *inspection) explanation(e inspect.Explanation, only *uint64) error {
 			l.text("  (%s; 'paxos inspect instance %s DIR' prints all)\n", terminal.Count(rest, "other command", "other commands"), e.Instance)
 		}
 	}
-	for _, note := range e.Notes {
-		l.text("note: %s\n", note)
-	}
+	l.notes(e.Notes)
 	return l.print("\ninstance %s is %s: %s\n", e.Instance, e.Verdict, e.Reason)
 }
 
@@ -133,21 +131,32 @@ func (l *inspection) proposal(name string, p inspect.Proposal) {
 	}
 	l.text("\nvalue %s: %s\n", name, cmp.Or(strings.Join(p.Items, "; "), "a no-op"))
 	for _, c := range p.Commands {
-		index, text := "no index", plainText(append([]byte(c.Text), c.Bytes...))
+		index, text := "no index", commandText(c)
 		if c.Index != nil {
 			index = fmt.Sprint("index ", *c.Index)
 		}
-		if printable := strings.IndexFunc(c.Text, func(r rune) bool { return !strconv.IsPrint(r) }) < 0; printable && c.Text != "" {
-			text = c.Text // JSON keeps its own quotes
-		}
-		if c.Part {
-			text = "(a part of a large value)"
-		} else if c.Note != "" {
-			text = noteText(c)
-		}
-		if cut := fmt.Sprintf("%.100s", text); cut != text {
-			text = cut + "..."
-		}
-		l.text("  %-14s %s\n", index, text)
+		l.text("  %-14s %s\n", index, cutText(text, 100))
 	}
+}
+
+// commandText returns a command in printable characters.
+func commandText(c inspect.Command) string {
+	printable := !strings.ContainsFunc(c.Text, func(r rune) bool { return !strconv.IsPrint(r) })
+	switch {
+	case c.Part:
+		return "(a part of a large value)"
+	case c.Note != "":
+		return noteText(c)
+	case printable && c.Text != "":
+		return c.Text // JSON keeps its own quotes
+	}
+	return plainText(append([]byte(c.Text), c.Bytes...))
+}
+
+// cutText ends a text with "..." after a number of characters.
+func cutText(text string, width int) string {
+	if cut := fmt.Sprintf("%.*s", width, text); cut != text {
+		return cut + "..."
+	}
+	return text
 }
