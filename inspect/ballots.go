@@ -21,6 +21,7 @@ type ballots struct {
 	err      error               // of the first read that failed; votes may be missing after it
 
 	promises map[protocol.Ballot][]*Folder // that are recorded; a vote is one too
+	led      map[protocol.Ballot]bool      // that have a vote
 	damage   map[*Folder]wal.Position      // the first damage in the part of each log that was read
 
 	window      map[protocol.Instance][]*ballot // all votes from first to last, by ascending ballot
@@ -57,7 +58,7 @@ func sinceCheckpoint(f *Folder) wal.Position { return f.State().Saved.Covers }
 
 // readBallots reads the logs once, to find the segments that have the votes for each instance.
 func readBallots(folders []*Folder, from logStart) (*ballots, error) {
-	b := &ballots{maxBytes: windowBytes, promises: map[protocol.Ballot][]*Folder{}, damage: map[*Folder]wal.Position{}}
+	b := &ballots{maxBytes: windowBytes, promises: map[protocol.Ballot][]*Folder{}, led: map[protocol.Ballot]bool{}, damage: map[*Folder]wal.Position{}}
 	for _, f := range folders {
 		b.promise(f, f.State().Restored.Promised)
 		for _, v := range f.State().Restored.Votes {
@@ -100,6 +101,7 @@ func (b *ballots) promise(f *Folder, promised protocol.Ballot) {
 // locate records that a segment has a vote.
 func (b *ballots) locate(f *Folder, segment uint64, v protocol.Vote) {
 	b.promise(f, v.Ballot) // rule 2
+	b.led[v.Ballot] = true
 	if n := len(b.segments); n == 0 || b.segments[n-1].folder != f || b.segments[n-1].number != segment {
 		b.segments = append(b.segments, votedSegment{folder: f, number: segment, lowest: v.Instance})
 	}

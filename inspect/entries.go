@@ -75,7 +75,7 @@ func (f *Folder) valuesOfChunk(chunk uint64, selects selection) (values []placed
 	end := min(next+protocol.ChunkEntries, s.Known.Length())
 	index := s.Known.View().ValuesBefore(chunk)
 	err = f.EntriesWithParts(next, func(e list.Entry) error {
-		if e.Index != next { // a damaged chunk was skipped
+		if e.Index != next { // the chunk is damaged or missing
 			return errNoChunk
 		}
 		if !e.Fragment() {
@@ -89,10 +89,13 @@ func (f *Folder) valuesOfChunk(chunk uint64, selects selection) (values []placed
 		}
 		return nil
 	})
-	if next < end {
-		return nil, cmp.Or(err, errNoChunk)
+	if next == end {
+		return values, nil
 	}
-	return values, nil
+	if err = cmp.Or(err, errNoChunk); errors.Is(err, errNoChunk) && len(f.damage) == 0 {
+		f.reportDatabase(-1, "chunk %d is missing", chunk)
+	}
+	return nil, err
 }
 
 // entriesInMemory is EntriesWithParts for the entries after the stored chunks, which need no view.

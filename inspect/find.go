@@ -15,8 +15,8 @@ import (
 // Match is a value that Find has found.
 type Match struct {
 	Command // it has an Index if it is appended or trimmed
-	// Verdict is decided for a command to which its decided instance has given no index: a repetition,
-	// a part of a large value or an atomic batch, or a command whose condition has failed.
+	// Verdict is decided for a command in a decided value whose index is unknown, or that has none: a
+	// repetition, a part of a large value or an atomic batch, or a command whose condition has failed.
 	Verdict  Verdict            `json:"verdict"`
 	Instance *protocol.Instance `json:"instance"` // nil: these stores have no votes that show it
 	Ballot   *Ballot            `json:"ballot"`   // of a decided value, the first one with a majority, or else the highest
@@ -246,7 +246,7 @@ func (s *search) visitCommands(v protocol.Value, m Match, indexed map[payloadSum
 
 func (s *search) notes() []string {
 	notes := slices.Concat(s.copies, s.caveats())
-	if start := s.lists.start; start > 0 {
+	if start := max(s.lists.start, s.lists.first); start > 0 {
 		notes = append(notes, fmt.Sprintf("the values below index %d are trimmed, or replaced by an image; they were searched only where a store or a vote still has them", start))
 	}
 	if s.partial {

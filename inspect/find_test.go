@@ -170,10 +170,21 @@ func TestFindMarksATrimmedValue(t *testing.T) {
 		m.decide(protocol.Value(nil).AppendRetain(&protocol.Retain{Before: 1}))
 		m.checkpoint()
 	})
-	checkFind(t, all, "x", "x0 trimmed 0 2 3 [1 2]", "x1 appended 1 2 3 [1 2]")
+	if notes := checkFind(t, all, "x", "x0 trimmed 0 2 3 [1 2]", "x1 appended 1 2 3 [1 2]"); !strings.Contains(notes, "below index 1") {
+		t.Errorf("notes: %s", notes)
+	}
 }
 
 func TestFindReadsEachChunkFromAStoreThatHasIt(t *testing.T) {
+	t.Run("damaged", func(t *testing.T) {
+		findBesideDamage(t, func(tx kv.Tx) error { return tx.Put(format.BucketChunks, format.NumberKey(1), []byte("garbage")) })
+	})
+	t.Run("missing", func(t *testing.T) {
+		findBesideDamage(t, func(tx kv.Tx) error { return tx.Delete(format.BucketChunks, format.NumberKey(1)) })
+	})
+}
+
+func findBesideDamage(t *testing.T, damage func(kv.Tx) error) {
 	var dirs []string
 	for _, f := range storesOf(t, 2, func(id int, m *maker) {
 		for chunk := range 4 - id { // the first store is longer
@@ -186,7 +197,7 @@ func TestFindReadsEachChunkFromAStoreThatHasIt(t *testing.T) {
 	}
 	db, err := kv.OpenBolt(filepath.Join(dirs[0], datadir.Database), false)
 	must(t, err)
-	must(t, db.Update(func(tx kv.Tx) error { return tx.Put(format.BucketChunks, format.NumberKey(1), []byte("garbage")) }))
+	must(t, db.Update(damage))
 	must(t, db.Close())
 	damaged, err := Open(dirs[0], Options{})
 	must(t, err)
@@ -215,6 +226,22 @@ func TestFindFailsIfValuesAreTrimmedBeforeTheyAreSearched(t *testing.T) {
 	_, err = Find([]*Folder{f}, string(numbered(length-1)), func(m Match) error { last = *m.Index; return nil })
 	if !errors.Is(err, list.ErrTrimmed) || last != length-1 {
 		t.Errorf("found index %d: %v", last, err)
+	}
+
+	other := t.TempDir()
+	s := startNode(t, other, nil)
+	fill(t, s, 2*chunk+1)
+	must(t, s.Stop())
+	lists := newListSearch([]*Folder{f, open(t, other)}, "x")
+	if lists.valuesOfChunk(1); lists.err != nil {
+		t.Errorf("another store has the chunk: %v", lists.err)
+	}
+	if lists.valuesOfChunk(2); !errors.Is(lists.err, list.ErrTrimmed) {
+		t.Errorf("another store has a part of the chunk: %v", lists.err)
+	}
+	lists.err = nil
+	if lists.whole(placed{entry: 3 * chunk, payload: large.Reference([]byte("x"), []uint64{2*chunk + 1})}); !errors.Is(lists.err, list.ErrTrimmed) {
+		t.Errorf("the chunk has the data of a large value: %v", lists.err)
 	}
 }
 
@@ -267,4 +294,29 @@ func TestFindNamesDamageThatMayHideVotes(t *testing.T) {
 	if notes := checkFind(t, []*Folder{f}, "nothing"); !strings.Contains(notes, "may hide promises and votes") {
 		t.Errorf("notes: %s", notes)
 	}
+}
+
+func TestFindNamesTheLatestVotersThatWereNotRead(t *testing.T) {
+	all := storesOf(t, 2, func(_ int, m *maker) {
+		voters := append(m.list.Members().Voters[:2:2], protocol.Member{ID: 4, Address: "d:1"})
+		m.learn(protocol.Value(nil).AppendChange(&protocol.Change{Voters: voters, Next: 5}))
+		for range protocol.Alpha {
+			m.learn(nil)
+		}
+		m.checkpoint()
+	})
+	if notes := checkFind(t, all, "x"); notes != "the votes of 4 were not read, so more may be decided" {
+		t.Errorf("notes: %s", notes)
+	}
+}
+
+func TestFindPairsWithAHeadWhoseStateRecordIsDamaged(t *testing.T) {
+	dir := storesOf(t, 1, func(_ int, m *maker) {
+		m.decide(m.words("x"))
+		m.checkpoint()
+	})[0].dir
+	f := open(t, dir)
+	f.State().Saved.Applied = 0
+	f.State().Restored.Learned = []protocol.Decision{{Instance: 1}}
+	checkFind(t, []*Folder{f}, "x", "x appended 0 2? 3 [1]")
 }

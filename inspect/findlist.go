@@ -22,7 +22,7 @@ type listSearch struct {
 	chunks  map[*Folder]list.ChunkSource
 	start   uint64 // the first index in the chunks of the longest list
 	first   uint64 // the values below it are trimmed
-	err     error  // why a chunk that a store had at first was not searched
+	err     error  // why something that a store had at first was not searched
 }
 
 func newListSearch(folders []*Folder, text string) *listSearch {
@@ -60,18 +60,29 @@ func (s *listSearch) values() iter.Seq[placed] {
 	}
 }
 
-func (s *listSearch) valuesOfChunk(chunk uint64) []placed {
-	var changed error
+func (s *listSearch) valuesOfChunk(chunk uint64) (values []placed) {
+	end := min((chunk+1)*protocol.ChunkEntries, s.folders[0].State().Known.Length())
+	var missed error
 	for _, f := range s.folders {
-		values, err := f.valuesOfChunk(chunk, s.selects)
-		if err == nil {
-			return values
+		var err error
+		if values, err = f.valuesOfChunk(chunk, s.selects); err != nil {
+			missed = cmp.Or(missed, changeOnly(err))
+			continue
 		}
-		if !errors.Is(err, errNoChunk) { // damage is reported as a Finding
-			changed = err
+		if f.State().Known.Length() >= end { // otherwise its list ends within the chunk
+			missed = nil
 		}
+		break
 	}
-	s.err = cmp.Or(s.err, changed)
+	s.err = cmp.Or(s.err, missed)
+	return values
+}
+
+// changeOnly returns an error if it is due to a change of a store. Damage is reported as a Finding.
+func changeOnly(err error) error {
+	if _, trimmed := errors.AsType[*trimmedError](err); trimmed || errors.Is(err, ErrChanged) {
+		return err
+	}
 	return nil
 }
 
@@ -108,19 +119,21 @@ func (s *listSearch) contains(e list.Entry) bool {
 // whole returns the large value that ends with an entry, if a store has it, or else the entry.
 func (s *listSearch) whole(p placed) list.Entry {
 	e := p.asEntry()
+	var missed error
 	for _, f := range s.folders {
 		var value []byte
 		var err error
-		switch view := f.State().Known.View(); {
-		case e.Part:
+		if view := f.State().Known.View(); e.Part {
 			value, err = large.Join(view, s.chunks[f], e, large.Reach)
-		default:
+		} else {
 			value, err = large.Value(view, s.chunks[f], e)
 		}
 		if err == nil {
 			return list.Entry{Index: e.Index, Payload: value}
 		}
+		missed = cmp.Or(missed, changeOnly(err))
 	}
+	s.err = cmp.Or(s.err, missed)
 	return e
 }
 

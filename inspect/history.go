@@ -65,9 +65,14 @@ func readHistory(folders []*Folder) (History, error) {
 	if err != nil {
 		return History{}, err
 	}
+	h := r.history()
+	return h, r.err()
+}
+
+func (r *replay) history() History {
 	attempts := map[protocol.Ballot]*Attempt{}
 	for b := range r.votes.promises {
-		attempts[b] = &Attempt{Ballot: Ballot{b}, Unknown: []protocol.NodeID{}, Replaced: []Replaced{}}
+		attempts[b] = &Attempt{Ballot: Ballot{b}, Led: r.votes.led[b], Unknown: []protocol.NodeID{}, Replaced: []Replaced{}}
 	}
 	for i := range r.votes.after(0) {
 		votes := r.votes.of(i)
@@ -82,11 +87,11 @@ func readHistory(folders []*Folder) (History, error) {
 		r.addPromises(attempts[b])
 		h.Ballots = append(h.Ballots, *attempts[b])
 	}
-	for _, f := range folders {
+	for _, f := range r.folders {
 		h.Logs = append(h.Logs, r.reach(f))
 		h.Damaged = append(h.Damaged, f.damage...)
 	}
-	return h, r.err()
+	return h
 }
 
 func compareBallots(a, b protocol.Ballot) int {
@@ -120,7 +125,7 @@ func (r *replay) addPromises(a *Attempt) {
 		return
 	}
 	acceptors := slices.DeleteFunc(slices.Clone(r.folders), func(f *Folder) bool { return !f.first.identity.Role.Votes() })
-	voters := append(idsOf(acceptors), r.voters(r.list.Applied()+1)...)
+	voters := append(idsOf(acceptors), r.latestVoters()...)
 	slices.Sort(voters)
 	for _, id := range slices.Compact(voters) {
 		if !slices.Contains(a.Promised, id) {
@@ -131,10 +136,10 @@ func (r *replay) addPromises(a *Attempt) {
 
 // addVotes adds the votes for the next instance. earlier has those of the lower ballots, in ascending order.
 func (a *Attempt) addVotes(i protocol.Instance, votes *ballot, earlier []*ballot) {
-	if !a.Led {
+	if a.Instances == nil {
 		a.Instances = &Instances{First: i}
 	}
-	a.Led = true
+	a.Led = true // a process may have voted since the first pass
 	a.Instances.Last = i
 	a.Count++
 	if len(earlier) == 0 {

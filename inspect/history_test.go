@@ -116,3 +116,12 @@ func TestTheHistorySaysWhereEachLogBegins(t *testing.T) {
 		t.Errorf("%+v %v, and %+v %v", whole, whole.Votes, short, short.Votes)
 	}
 }
+
+func TestABallotHasLedEvenIfItsVotesAreDroppedWhileTheyAreRead(t *testing.T) {
+	r, err := newReplay(storesOf(t, 1, func(int, *maker) {}), wholeLog, func(*Folder) bool { return true })
+	must(t, err)
+	r.votes.segments = nil
+	if a := r.history().Ballots[0]; !a.Led || a.Instances != nil {
+		t.Errorf("%+v", a)
+	}
+}

@@ -69,6 +69,7 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 	}
 	pair := protocol.Batch{First: 1, Count: 2}
 	ifEmpty := protocol.Batch{First: 1, Count: 1, Conditional: true}
+	pairIfEmpty := protocol.Batch{First: 1, Count: 2, Conditional: true}
 	a, b := runOf(1, 1, "x"), runOf(1, 2, "x")
 	type runs = []protocol.Run
 	for name, c := range map[string]struct {
@@ -86,6 +87,7 @@ func TestAnIndexIsFoundWithoutTheVotesBeforeIt(t *testing.T) {
 		"a batch":                     {runs: runs{in(pair, a), in(pair, b)}, want: "4? 4?"},
 		"an interrupted batch":        {runs: runs{in(pair, a), runOf(2, 1, "x"), in(pair, b), in(pair, a), in(pair, b)}, want: "4? 7? 7?"},
 		"a race of batches":           {runs: runs{in(ifEmpty, a), in(ifEmpty, runOf(2, 1, "x"))}, want: "3?"},
+		"a race of unequal batches":   {runs: runs{in(pairIfEmpty, runOf(1, 1, "y x")), in(pairIfEmpty, runOf(2, 1, "x x"))}, want: "3? 3?"},
 		"a late batch":                {runs: runs{a, b, in(ifEmpty, runOf(2, 1, "x"))}, want: "3? 4?"},
 		"an equal value without vote": {runs: runs{a, b}, lost: 3, want: "- 4?"},
 		"a gap":                       {runs: runs{a, runOf(1, 2, "y"), runOf(1, 3, "z")}, lost: 4, want: "3? - 5?"},

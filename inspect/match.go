@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
 	"slices"
 
@@ -99,18 +100,18 @@ func (r *replay) candidates(t *trace, checkpoint *list.State) candidates {
 		equal[s.sum]++
 	}
 	c := candidates{recorded: map[payloadAt]origin{}, counted: map[payloadSum][]*span{}}
-	won := map[payloadAt]bool{}
+	winners := map[payloadAt]*span{}
 	for _, s := range spans {
 		c.moveRecorded(s, checkpoint)
 		switch {
 		case s.last < s.first:
 			continue
 		case s.conditional: // of batches that race for one index, the earliest wins
-			race := payloadAt{sum: s.sum, at: s.lastIndex - uint64(s.last-s.first)}
-			if won[race] {
+			race := payloadAt{sum: s.sum, at: s.batchIndex}
+			winner := cmp.Or(winners[race], s)
+			if winners[race] = winner; winner.session != s.session || winner.instance != s.instance {
 				continue
 			}
-			won[race] = true
 		case s.instance < gap && equal[s.sum] > 1: // each equal value in a gap would shift the count to another command
 			continue
 		}

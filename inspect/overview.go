@@ -26,7 +26,7 @@ type Progress struct {
 	Name    string  `json:"name"` // role and id
 	Process Process `json:"process"`
 	Length  *uint64 `json:"length"` // of its list, as clients count it; nil: it keeps none, or that cannot be read
-	Lacks   *uint64 `json:"lacks"`  // the values that the longest list in a store has more
+	Lacks   *uint64 `json:"lacks"`  // the values that the longest list in a store has more; nil: unknown
 }
 
 // Flight is a range of instances with one verdict that have votes, and that no store has applied.
@@ -85,7 +85,7 @@ func progressOf(folders []*Folder) []Progress {
 		}
 	}
 	for n, p := range all {
-		if p.Length != nil {
+		if p.Length != nil && !folders[n].State().logDamaged {
 			all[n].Lacks = new(longest - *p.Length)
 		}
 	}

@@ -206,4 +206,7 @@ func TestTheOverviewCountsTheValuesThatEachStoreLacks(t *testing.T) {
 	if want := "3+0 1+2 3+0 0+3 "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
+	if all[1].State().logDamaged = true; progressOf(all)[1].Lacks != nil {
+		t.Error("a store whose log is damaged may have more values than it shows")
+	}
 }

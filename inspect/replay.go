@@ -72,6 +72,7 @@ func (r *replay) restart(earlyEnough func(*Folder) bool) error {
 		if s.List == nil {
 			continue
 		}
+		r.applied = max(r.applied, s.List.Applied()) // it differs if the state record is damaged
 		if first := s.List.Members().First; len(first) > 0 {
 			options.Members = list.FirstMembers(first)
 		}
@@ -98,8 +99,7 @@ func (r *replay) err() error {
 
 // caveats returns why there may be more votes and decisions than the replay has seen, for people.
 func (r *replay) caveats() (reasons []string) {
-	voters := r.voters(r.list.Applied() + 1)
-	if absent := slices.DeleteFunc(voters, r.hasVoter); len(absent) > 0 {
+	if absent := slices.DeleteFunc(r.latestVoters(), r.hasVoter); len(absent) > 0 {
 		reasons = append(reasons, fmt.Sprintf("the votes of %s were not read, so more may be decided", names(absent)))
 	}
 	if r.lacksVoters() {
@@ -110,7 +110,7 @@ func (r *replay) caveats() (reasons []string) {
 	}
 	for _, f := range r.folders {
 		if f.missed.log {
-			reasons = append(reasons, f.dir+": the store changed before its log was read, so only its last vote for each instance was counted")
+			reasons = append(reasons, f.dir+": the store changed before its log was read, so promises and votes may be missing")
 		}
 		if at, damaged := r.votes.damage[f]; damaged && len(f.damage) == 0 { // before the checkpoint, it is no Finding
 			reasons = append(reasons, fmt.Sprintf("%s: damage in the log, from %s on, may hide promises and votes", f.dir, at))

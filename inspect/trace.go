@@ -29,6 +29,7 @@ type span struct {
 	sum         payloadSum // of the commands, which are equal and in one run; 0: they are not selected, and the other fields do not matter
 	conditional bool       // they are in a batch that succeeds only if command last gets lastIndex
 	lastIndex   uint64
+	batchIndex  uint64 // that the batch requires for its first value
 	instance    protocol.Instance
 }
 
@@ -81,7 +82,7 @@ func (t *trace) addRun(i protocol.Instance, run protocol.Run) {
 		}
 		// Other payloads only advance the session, so one span covers any number of their runs.
 		if s.sum != sum || s.last+1 != seq || sum != 0 && seq == run.First {
-			s = &span{session: run.Session, first: seq, seen: max(s.seen, s.last), sum: sum, conditional: run.Batch.Conditional, instance: i}
+			s = &span{session: run.Session, first: seq, seen: max(s.seen, s.last), sum: sum, conditional: run.Batch.Conditional, batchIndex: run.Batch.Length, instance: i}
 			t.spans = append(t.spans, s)
 		}
 		s.last = seq

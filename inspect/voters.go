@@ -80,6 +80,11 @@ func (r *replay) voters(i protocol.Instance) []protocol.NodeID {
 	return slices.Clone(givenVoters(r.folders))
 }
 
+// latestVoters returns the voters of the instance after all that the replay and the checkpoints have applied.
+func (r *replay) latestVoters() []protocol.NodeID {
+	return r.voters(max(r.list.Applied(), r.applied) + 1)
+}
+
 // lacksVoters reports whether neither the stores nor the user name any voters.
 func (r *replay) lacksVoters() bool {
 	return givenVoters(r.folders) == nil && !slices.ContainsFunc(r.folders, (*Folder).namesVoters)

@@ -52,7 +52,7 @@ func TestFindAndHistoryExplainAFailOver(t *testing.T) {
 	top := storesAfterAFailOver(t)
 	prints(t, []string{"inspect", "find", "order", top},
 		"0           2  2.2.abcd       2,3      appended  ...ééééééé new order\n", `-           2  1.1.abcd       1        dropped   "old order\x1b[2J"`)
-	prints(t, []string{"inspect", "find", "absent", top}, `no value and no vote in 3 stores contains "absent"`)
+	prints(t, []string{"inspect", "find", "absent", top}, `nothing that was read in 3 stores contains "absent"`)
 	prints(t, []string{"inspect", "history", top},
 		"1.1.abcd              1  led      1,2,3 ", "2,3 (1 unknown)  1 to 2; kept 1 earlier value\n", `replaced the vote of 1 in ballot 1.1.abcd for instance 2: "old order\x1b[2J"`)
 	failsWith(t, cli.ExitUsage, []string{"inspect", "find", "", top}, "TEXT is empty")
@@ -94,10 +94,11 @@ func TestVotersAreNamedOnlyWhereStoresDoNot(t *testing.T) {
 }
 
 func TestTheJSONOfTheOverviewKeepsTheFieldsOfStoreAndDiff(t *testing.T) {
-	for command, top := range map[string]string{"diff": storesAfterAFailOver(t), "store": filepath.Dir(makeStore(t))} {
+	one := makeStore(t)
+	for top, command := range map[string]string{storesAfterAFailOver(t): "diff", filepath.Dir(one): "store", one: "store"} {
 		dir := top
 		if command == "store" {
-			dir = filepath.Join(top, "server-2")
+			dir = one
 		}
 		got := objects(t, given(t, "", "inspect", top, "--json"))[0]
 		checkJSON(t, nil, got)

@@ -38,10 +38,11 @@ a last line {"damaged":[...]}.
 A store that changes meanwhile is not damaged. A list is printed up to the end that it had
 at first. A summary starts again, and exits with 1 if the store keeps changing.
 
-Without a command, it runs "store" for the folder of one node. For several, or a folder that
-contains them, it prints an overview: which processes run or were killed, whether the stores
-agree, which are behind, the end of the list, the values in flight, and damage. With --json,
-the overview is the field "overview" in the object of "store" for one store, or else of "diff".`,
+Without a command, it runs "store" for the folder of one node. For several, for a folder that
+contains them, or with --voters, it prints an overview: which processes run or were killed,
+whether the stores agree, which are behind, the end of the list, the values in flight, and
+damage. With --json, it prints the object of "store" for one store, or else that of "diff",
+with the further field "overview".`,
 		Example: `  paxos inspect paxos-data/
   paxos inspect find 'order 17' paxos-data
   paxos inspect history paxos-data
@@ -74,10 +75,10 @@ func (f *inspectFlags) summarize(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(stores) == 0:
 		return cmd.Help()
-	case len(stores) == 1 && stores[0] == args[0] && f.voters == nil:
-		return f.withFolder(cmd, stores[0], showStore)
 	case f.json:
 		return f.withFolders(cmd, stores, (*inspection).overviewJSON)
+	case len(stores) == 1 && stores[0] == args[0] && f.voters == nil:
+		return f.withFolder(cmd, stores[0], showStore)
 	}
 	return f.withFolders(cmd, stores, func(l *inspection, folders []*inspect.Folder) error {
 		return l.overview(folders, terminal.ShellWords(args...))

@@ -26,8 +26,9 @@ nodes, running or stopped, or a DIR that contains them. The verdicts are:
 
   appended  it is in the list, at this index
   trimmed   it was in the list
-  decided   its instance is decided, but shows no index for it: it repeats a command, is a
-            part of a large value or an atomic batch, or its condition has failed
+  decided   its instance is decided, but these stores show no index for it. It may have one
+            if earlier votes are open or compacted. It has none if it repeats a command, is
+            a part of a large value or an atomic batch, or its condition has failed
   dropped   another value was decided for this instance; a client may have sent it again
   open      these stores show no majority for it; a leader may keep or drop it
   unknown   these stores do not show the voters, or which value was decided
@@ -68,7 +69,7 @@ func (l *inspection) find(folders []*inspect.Folder, text string) error {
 		return l.match(m, text)
 	})
 	if err == nil && matches == 0 {
-		notes = append(notes, fmt.Sprintf("no value and no vote in %s contains %q", terminal.Count(len(folders), "store", "stores"), text))
+		notes = append(notes, fmt.Sprintf("nothing that was read in %s contains %q", terminal.Count(len(folders), "store", "stores"), text))
 	}
 	if voteless > 0 {
 		notes = append(notes, fmt.Sprintf("no votes were found for %s: they are compacted, in other stores, or not to be told from those of an equal value", terminal.Count(voteless, "value", "values")))

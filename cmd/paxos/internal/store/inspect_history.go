@@ -76,7 +76,7 @@ func (l *inspection) history(folders []*inspect.Folder) error {
 		}
 	}
 	if len(h.Ballots) == 0 {
-		h.Notes = append(h.Notes, "these stores have no promise and no vote")
+		h.Notes = append(h.Notes, "no promise and no vote was found")
 	}
 	l.notes(h.Notes)
 	return nil
@@ -100,7 +100,7 @@ func promisedText(a inspect.Attempt) string {
 }
 
 func instancesText(a inspect.Attempt) string {
-	if !a.Led {
+	if a.Instances == nil {
 		return "-"
 	}
 	parts := []string{instanceRange(a.Instances.First, a.Instances.Last)}
