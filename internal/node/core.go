@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"paxos/internal/base/rank"
+	"paxos/internal/core/describe"
 	"paxos/internal/node/catchup"
 	"paxos/internal/node/groupcommit"
 	"paxos/internal/node/machine"
@@ -70,6 +71,7 @@ func openCore(o *Options, w wiring) (*core, error) {
 	}
 	c.in.OnHeartbeat = w.onHeartbeat
 	c.in.Network = o.Network
+	c.in.Log = o.Log
 	restored, err := c.openStore()
 	if err != nil {
 		return nil, err
@@ -125,7 +127,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 		return err
 	}
 	self := c.machine.Self
-	c.out = &messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self, Watch: o.environment.watch.Sent}
+	c.out = &messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self, Watch: o.environment.watch.Sent, Log: o.Log}
 	if w.own != nil {
 		c.out.Own = func(sends []protocol.Send) { w.own(self, sends) }
 	}
@@ -166,6 +168,17 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 	c.background = newBackground(c, worker, peers)
 	c.spaceWatch = newSpaceWatch(c)
 	return c.checkAddress()
+}
+
+// applied is called for each decision, after the list has applied it.
+func (c *core) applied(i protocol.Instance, value []byte) {
+	// There is no machine yet during the replay of the log, whose decisions are those of an earlier life.
+	if c.machine != nil && c.o.Log.IsTrace() {
+		c.o.Log.Trace("decided", "instance", uint64(i), "value", describe.Style{}.Text(protocol.Value(value)), "length", c.machine.List.Length())
+	}
+	if watch := c.o.environment.watch.Applied; watch != nil {
+		watch(i, value)
+	}
 }
 
 // refeed makes the feed continue from the whole list, after entries have arrived in another way than one by one.

@@ -70,7 +70,7 @@ func (c *core) newMachine(restored storage.Restored, damage *repair.Queue, takes
 		RepairFetcher:    fetch.NewFetcher(c.fetcherConfig()),
 		Images:           o.Images,
 		OwnImage:         func() machine.Image { return intactImage(c.store, damage) },
-		Watch:            machine.Watch{Applied: watch.Applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
+		Watch:            machine.Watch{Applied: c.applied, Installed: watch.Installed, Checkpointed: watch.Checkpointed},
 		Meter:            c.meter,
 		PolicyConfig:     c.policyConfig(),
 		Condition:        func(now protocol.Time) Condition { return c.status(now).Condition },

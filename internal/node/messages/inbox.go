@@ -30,6 +30,8 @@ type Inbox struct {
 	OnHeartbeat func(protocol.Ballot, netip.AddrPort)
 	// Network, if not nil, describes the network for the log.
 	Network func() string
+	// Log, if not nil, gets a line for each message at the level trace.
+	Log hclog.Logger
 
 	transport transport.Transport
 	unicast   transport.Unicast // the same if it is one, else nil
@@ -64,8 +66,12 @@ func (in *Inbox) Receive() ([]Envelope, error) {
 	if err != nil {
 		return nil, fmt.Errorf("receive from the network: %w", err)
 	}
+	tracing := traces(in.Log)
 	for _, d := range datagrams {
 		if e, ok := in.decode(d.Data); ok {
+			if tracing {
+				trace(in.Log, "received", e.From.Peer, e.From.ID, e.Msg)
+			}
 			e.Source = d.From
 			in.envelopes = append(in.envelopes, e)
 			in.heard(e)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/hashicorp/go-hclog"
+
 	"paxos/internal/base/scratch"
 	"paxos/internal/transport"
 	"paxos/protocol"
@@ -20,6 +22,8 @@ type Outbox struct {
 	Own func([]protocol.Send)
 	// Watch, if not nil, is called with each message that is sent.
 	Watch func(protocol.Send)
+	// Log, if not nil, gets a line for each message at the level trace.
+	Log hclog.Logger
 
 	mu        sync.Mutex
 	buffer    []byte
@@ -40,9 +44,13 @@ func (o *Outbox) Send(sends []protocol.Send) {
 	if len(sends) == 0 {
 		return
 	}
+	tracing := traces(o.Log)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, s := range sends {
+		if tracing {
+			trace(o.Log, "sent", recipient(s), o.Self.ID, s.Msg)
+		}
 		if o.Watch != nil {
 			o.Watch(s)
 		}

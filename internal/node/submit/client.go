@@ -81,10 +81,11 @@ func openClient(o Options) (*clientRunner, error) {
 	self := protocol.Sender{Peer: o.Self}
 	in := messages.NewInbox(o.Transport, o.Cluster, o.Self)
 	in.Network = o.Network
+	in.Log = o.Log
 	return &clientRunner{
 		Options: o, began: time.Now(), core: core, source: newSource(o.Next, o.Pause, o.Transport.Wake),
 		in:         in,
-		out:        messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self},
+		out:        messages.Outbox{Transport: o.Transport, Cluster: o.Cluster, Self: self, Log: o.Log},
 		diagnoseAt: protocol.Time(diagnoseEvery), acks: newAckTimer(),
 	}, nil
 }

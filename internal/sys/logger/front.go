@@ -32,6 +32,14 @@ func (f *front) Info(msg string, args ...any)  { f.log(hclog.Info, msg, args) }
 func (f *front) Warn(msg string, args ...any)  { f.log(hclog.Warn, msg, args) }
 func (f *front) Error(msg string, args ...any) { f.log(hclog.Error, msg, args) }
 
+// IsTrace asks the handler, if there is one: the level of Logger is then open, and a node would describe each message in vain.
+func (f *front) IsTrace() bool {
+	if f.handler != nil {
+		return f.enabled(hclog.Trace)
+	}
+	return f.Logger.IsTrace()
+}
+
 func (f *front) Named(name string) hclog.Logger      { return f.derive(f.Logger.Named(name)) }
 func (f *front) ResetNamed(name string) hclog.Logger { return f.derive(f.Logger.ResetNamed(name)) }
 
