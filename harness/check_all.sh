@@ -4,16 +4,16 @@
 #
 # Values can repeat; each line is counted. The exit code is 0 if all checks pass,
 # 1 if one fails, and 2 without a run.
-shopt -s extglob nullglob
+. "$(dirname -- "${BASH_SOURCE[0]}")/steps.sh"
+
 export LC_ALL=C
-folder=${1:-${HARNESS_OUT:-$(dirname -- "${BASH_SOURCE[0]}")/out}}
-sent=("$folder"/prop+([0-9]))
-learned=("$folder"/learn+([0-9]))
-((${#sent[@]} > 0 && ${#learned[@]} > 0)) || { echo "no run in $folder: neither prop1 nor learn1" >&2; exit 2; }
+out=${1:-$out}
+sent=("$out"/prop+([0-9]))
+learned=("$out"/learn+([0-9]))
+((${#sent[@]} > 0 && ${#learned[@]} > 0)) || { echo "no run in $out: neither prop1 nor learn1" >&2; exit 2; }
 
 work=$(mktemp -d) || exit 2
 trap 'rm -rf -- "$work"' EXIT
-result=0
 
 # judge CLAIM FILE reports CLAIM as OK if FILE, which lists the violations, is
 # empty, and as failed otherwise.
@@ -21,7 +21,7 @@ judge() {
     if [[ -s $2 ]]; then
         printf 'FAIL  %s:\n' "$1"
         head -n 5 -- "$2" | sed 's/^/      /'
-        result=1
+        failures=$((failures + 1))
     else
         printf 'OK    %s\n' "$1"
     fi
@@ -48,10 +48,10 @@ judge "$claim" "$work/missing"
 
 # A restarted learner prints the list from the start, so its output must begin
 # with that of the killed process.
-killed=("$folder"/learn*.killed*)
+killed=("$out"/learn*.killed*)
 for file in "${killed[@]}"; do
     cmp -n "$(stat -c %s -- "$file")" -- "$file" "${file%.killed*}" 2>&1
 done >"$work/changed"
 ((${#killed[@]} == 0)) || judge "a learner that was started again printed the same list again" "$work/changed"
 
-exit "$result"
+leave

@@ -29,6 +29,7 @@ pkill -P $$ -f 'python3 src/main.py'
 wait
 cmp logs/values logs/learner1
 cmp logs/values logs/learner2
+grep -q 'TRACE.* learner-2: ' logs/paxos-learner-2.log
 echo "$(grep -cE '^[0-9]+$' logs/latency_client1) latencies"
 `
 

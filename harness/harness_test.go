@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -73,4 +74,24 @@ func (p *workspace) runAndJudge(command ...string) {
 
 func TestRealProcessesOnLoopback(t *testing.T) {
 	newRealWorkspace(t).runAndJudge("run.sh", "../project", size.Pick("2000", "10000"))
+}
+
+// The second run would fail its checks if the link gave it the values of the first one.
+func TestAFailedCheckPrintsACommandThatInspectsTheStoresOfItsRun(t *testing.T) {
+	p := newRealWorkspace(t, "LOGURU_LEVEL=DEBUG", "HARNESS_OUT=our files")
+	for count, want := range map[string]string{"10": "20 values", "30": "60 values"} {
+		p.runAndJudge("run.sh", "../project", count)
+		if !strings.Contains(p.read("our files/log/client-1.log"), "sent submit: peer=proposers") {
+			t.Error("the client has not logged its messages")
+		}
+		p.write("our files/prop3", "never sent\n")
+		report, err := p.command("outer/check_all.sh").Output()
+		_, command, found := strings.Cut(string(report), "to see what the stores contain:\n")
+		if err == nil || !found {
+			t.Fatalf("%v:\n%s", err, report)
+		}
+		if out := p.run("bash", "-c", command); !strings.Contains(out, want) {
+			t.Errorf("%s does not show %s:\n%s", command, want, out)
+		}
+	}
 }

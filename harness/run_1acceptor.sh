@@ -13,4 +13,4 @@ pause "${HARNESS_WAIT_END:-5}"
 check_nothing_learned
 check_running
 end_roles TERM
-((failures == 0))
+leave

@@ -171,3 +171,15 @@ func TestARunStartsAllAcceptorsAndKeepsTheGroupsOfKeptStores(t *testing.T) {
 		t.Error(out)
 	}
 }
+
+func TestStoresThatAreKeptOutliveTheLinkToThem(t *testing.T) {
+	p := newFakeWorkspace(t)
+	outer := p.outer("PAXOS_DATA=kept")
+	p.run(filepath.Join(outer, "run.sh"), "../project", "1")
+	linked := p.read("outer/out/stores/acceptor-1/" + identityName)
+	must(t, os.Symlink(p.project, filepath.Join(outer, "paxos"))) // clean.sh calls its role.sh
+	p.run(filepath.Join(outer, "clean.sh"))
+	if kept := p.read("project/kept/acceptor-1/" + identityName); kept != linked {
+		t.Errorf("the identity was %q, and is %q", linked, kept)
+	}
+}

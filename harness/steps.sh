@@ -1,5 +1,5 @@
 # Functions for the run*.sh scripts in this folder, which source this file. They
-# call `setup "$@"` first.
+# call `setup "$@"` first. check_all.sh sources it, too.
 # shellcheck shell=bash
 #
 # Environment variables change a run. Times are in seconds and can have fractions:
@@ -39,6 +39,14 @@ say() { printf '%s\n' "$1"; }
 fail() {
     printf 'FAIL: %s\n' "$1"
     failures=$((failures + 1))
+}
+
+# leave exits, with 1 if there were failures. It then prints the command that shows the
+# stores, if the project has linked them (link_from_out in paxos/role.sh) and they still exist.
+leave() {
+    ((failures > 0)) || exit 0
+    [[ -d $out/stores ]] && printf 'to see what the stores contain:\n  %q inspect %q\n' "$out/paxos" "$out/stores"
+    exit 1
 }
 
 die() {
@@ -140,7 +148,7 @@ start() {
     local input=/dev/null output=$out/log/$role-$id.out
     [[ $role == learner ]] && output=$out/learn$id
     [[ $role == client ]] && input=$out/prop$id
-    (cd -- "$project" && exec "./$role.sh" "$id" "$conf") <"$input" >"$output" 2>>"$out/log/$role-$id.log" &
+    (cd -- "$project" && HARNESS_OUT=$out exec "./$role.sh" "$id" "$conf") <"$input" >"$output" 2>>"$out/log/$role-$id.log" &
     pid_of[$1]=$!
 }
 
@@ -185,7 +193,7 @@ start_cluster() {
     start_all proposer "$proposers"
     pause "${HARNESS_WAIT_PROPOSERS:-10}"
     check_running
-    ((failures == 0)) || exit 1
+    ((failures == 0)) || leave
 }
 
 start_clients() {
@@ -290,8 +298,7 @@ finish() {
     check_running
     end_roles TERM
     report
-    ((failures == 0)) || exit 1
-    exit 0
+    leave
 }
 
 # end_roles SIGNAL stops all roles of this run with a signal, and kills processes that remain.

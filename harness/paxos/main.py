@@ -16,14 +16,14 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("-r", "--role", required=True, choices=["acceptor", "learner", "proposer", "client"])
     parser.add_argument("-p", "--pid", required=True, metavar="ID", type=int, help="the number of the role, from 1")
     parser.add_argument("-b", "--batch-size", metavar="N", type=int, help="ignored: the leader sizes its batches by the load")
-    parser.add_argument("--debug", action="store_true", help="log at the level debug")
+    parser.add_argument("--debug", action="store_true", help="log each message and decision")
     return parser.parse_args()
 
 
 def main() -> None:
     arguments = parse_arguments()
     role, number = arguments.role, str(arguments.pid)
-    flags = ["--log-level", "debug"] if arguments.debug else []
+    flags = ["--log-level", "trace"] if arguments.debug else []
     if role == "client":
         flags += ["--latency-file", f"logs/latency_client{number}"]
     # The harness ends the roles with `pkill -f`, so each step up to the binary keeps this command line.

@@ -38,6 +38,7 @@ main() {
     export PAXOS_INSECURE=${PAXOS_INSECURE:-true}
     flags+=(--default-interface lo) # without such a name, all roles are on one host
     choose_place
+    link_from_out
     [[ -n $run_key ]] && flags+=(--run-key "$run_key")
     if [[ $role != client ]]; then
         flags+=(--data-dir "$place/$role-$id")
@@ -61,7 +62,8 @@ translate_log_level() {
     local level=${LOGURU_LEVEL-}
     [[ -z ${PAXOS_LOG_LEVEL-} && -n $level ]] || return 0
     case ${level^^} in
-    TRACE | DEBUG | INFO | ERROR) level=${level,,} ;;
+    TRACE | DEBUG) level=trace ;; # the course's DEBUG shows the messages
+    INFO | ERROR) level=${level,,} ;;
     SUCCESS) level=info ;;
     WARNING) level=warn ;;
     CRITICAL) level=error ;;
@@ -111,6 +113,14 @@ choose_place() {
     place=${conf_path%/*}/paxos-data # the binary's own default
     [[ $role == client ]] || mkdir -p -- "$place" || die "cannot make the folder $place: name another one in PAXOS_DATA"
 }
+
+# link_from_out links the stores and the binary from the folder of a run's files, which steps.sh names and
+# has emptied. The first role makes the links. They are only for people: no role finds its store through them.
+link_from_out() {
+    [[ -n ${HARNESS_OUT-} && ! -L $HARNESS_OUT/stores ]] || return 0
+    ln -sT -- "$(readlink -f -- "$binary")" "$HARNESS_OUT/paxos"
+    ln -sT -- "$(readlink -f -- "$place")" "$HARNESS_OUT/stores"
+} 2>/dev/null
 
 # open_runs sets the common parts of the names of runs:
 #
