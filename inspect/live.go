@@ -32,6 +32,8 @@ type pinningProcess struct {
 	meta    pages.Meta
 	durable wal.Position
 	applied protocol.Instance // see format.PinAnswer
+
+	logLimit int64 // in bytes; 0: not reported
 }
 
 // responseTimeout is the timeout for a response of the process, which waits briefly for
@@ -113,6 +115,7 @@ func (h *pinningProcess) listen() error {
 	}
 	h.process, h.durable = answer.Process, answer.Durable
 	h.applied = answer.Applied
+	h.logLimit = answer.LogLimit
 	h.meta, err = pages.DecodeMeta(answer.Meta)
 	return err
 }

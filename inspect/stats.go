@@ -1,9 +1,11 @@
 package inspect
 
 import (
+	"slices"
 	"time"
 
 	"paxos/internal/base/stats"
+	"paxos/internal/folder/format"
 	"paxos/internal/folder/pages"
 	"paxos/protocol"
 	"paxos/wal"
@@ -27,8 +29,20 @@ type Stats struct {
 	ChunkBytes int64   `json:"chunk_bytes"`
 	RawBytes   int64   `json:"raw_bytes"`
 	Ratio      float64 `json:"ratio"`
+	// Compacted is nil if the store is damaged.
+	Compacted *Compacted `json:"compacted,omitempty"`
+	// LogLimit is the size of the log beyond which the running process compacts it, in bytes.
+	// It is 0 if no process has reported it: a store does not record it.
+	LogLimit int64 `json:"log_limit_bytes,omitempty"`
 
 	Distributions []Distribution `json:"distributions"`
+}
+
+// Compacted is the part of the chunks that the database holds itself. For the others it refers to votes in the log.
+type Compacted struct {
+	Chunks     uint64 `json:"chunks"`
+	ChunkBytes int64  `json:"chunk_bytes"` // as stored
+	RawBytes   int64  `json:"raw_bytes"`   // of their content
 }
 
 // Distribution is the distribution of a size. Its figures are rounded up by at most 1/64.
@@ -56,18 +70,40 @@ func (s *sizes) distribution(name, unit string) Distribution {
 func (f *Folder) Stats() (Stats, error) { return summarizeAll([]*Folder{f}, f.stats) }
 
 func (f *Folder) stats() (st Stats, err error) {
-	err = f.readWithState(func(state *State) error {
+	var inLog []uint64
+	err = f.readWithState(func(state *State) (err error) {
 		st = Stats{Log: f.logSummary(state), Database: f.databaseSummary(), HeadBytes: state.Saved.HeadBytes}
+		if f.running() {
+			st.LogLimit = f.first.host.logLimit
+		}
+		if inLog, err = f.chunksInLog(); err != nil {
+			return err
+		}
 		return f.pageStats(&st)
 	})
 	if err == nil {
 		err = f.logStats(&st)
 	}
 	if err == nil {
-		err = f.listStats(&st)
+		err = f.listStats(&st, inLog)
 	}
-	st.Damaged = f.damage
+	if st.Damaged = f.damage; len(st.Damaged) > 0 { // a chunk whose reference is unreadable would count as compacted
+		st.Compacted = nil
+	}
 	return st, err
+}
+
+// chunksInLog returns the numbers of the chunks that refer to the log, in ascending order. The caller is within a read.
+func (f *Folder) chunksInLog() (numbers []uint64, err error) {
+	err = f.values(format.BucketInLog, nil, func(v stored) error {
+		if n, err := format.DecodeNumberKey(v.key); err != nil {
+			f.reportDatabase(v.at, "reference %x: %v", v.key, err)
+		} else {
+			numbers = append(numbers, n)
+		}
+		return nil
+	})
+	return numbers, err
 }
 
 func (f *Folder) logStats(st *Stats) error {
@@ -115,12 +151,18 @@ func (f *Folder) pageStats(st *Stats) error {
 	return nil
 }
 
-func (f *Folder) listStats(st *Stats) error {
+func (f *Folder) listStats(st *Stats, inLog []uint64) error {
 	var chunks, entries sizes
+	st.Compacted = new(Compacted)
 	err := f.Chunks(0, func(c *Chunk) error {
 		st.Chunks++
 		st.ChunkBytes += int64(c.Bytes)
 		st.RawBytes += int64(c.RawBytes)
+		if _, refers := slices.BinarySearch(inLog, c.Number); !refers {
+			st.Compacted.Chunks++
+			st.Compacted.ChunkBytes += int64(c.Bytes)
+			st.Compacted.RawBytes += int64(c.RawBytes)
+		}
 		chunks.add(c.Bytes)
 		return nil
 	})

@@ -16,6 +16,9 @@ const defaultLogBytes = 1 << 30
 // The limit is not durable.
 func (d *Database) LimitLog(bytes int64) { d.front.limit.Store(bytes) }
 
+// LogLimit returns Options.LogBytes, as lowered by LimitLog.
+func (d *Database) LogLimit() int64 { return d.front.maxBytes(d.log.Log) }
+
 // Backlog returns by how many bytes the chunks that refer to the log make it exceed Options.LogBytes.
 func (d *Database) Backlog() int64 {
 	d.mu.Lock()

@@ -115,6 +115,7 @@ func (s *Server) answer(conn net.Conn) {
 	defer s.disconnect(conn)
 	answer := format.PinAnswer{Version: format.PinVersion, Process: os.Getpid(), Store: s.store.Identity().Store.String()}
 	answer.Applied = s.awaitApplied()
+	answer.LogLimit = s.store.DB.LogLimit()
 	pin, err := s.store.DB.Pin()
 	if err != nil {
 		answer.Error = err.Error()
