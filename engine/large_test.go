@@ -200,6 +200,18 @@ func TestALongCommandWithoutAMajorityIsNotDone(t *testing.T) {
 	})
 }
 
+func TestALogBelowTheLowestLimitIsRefused(t *testing.T) {
+	simulate(t, func(t *testing.T) {
+		n := newNodes(t, 1)[0]
+		n.options.LogBytes = 32<<20 - 1
+		if err := n.tryStart(); err == nil || !strings.Contains(err.Error(), "Options.LogBytes") {
+			t.Fatalf("got %v", err)
+		}
+		n.options.LogBytes++
+		n.start()
+	})
+}
+
 func TestOnlyCommandsWithinTheLimitsAreAccepted(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		n := newNodes(t, 1)[0]

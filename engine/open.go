@@ -196,6 +196,6 @@ func (e *Engine) startNode(c creation) (*node.Server, error) {
 		Transport: e.transport, Log: e.log, DataDir: e.options.Dir, Init: c != notCreated,
 		SegmentBytes: e.options.host.segmentBytes(), Journal: e.options.host.sharedJournal(),
 		ReserveBytes: e.options.ReserveBytes, ReservePercent: e.options.ReservePercent, CheckpointBytes: e.options.CheckpointBytes, Timing: e.options.Timing,
-		ScrubInterval: e.options.ScrubInterval,
+		ScrubInterval: e.options.ScrubInterval, LogBytes: e.options.LogBytes,
 	})
 }

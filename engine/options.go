@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/discovery"
+	"paxos/internal/node"
 	"paxos/internal/sys/config"
 	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
@@ -134,6 +135,9 @@ type Options struct {
 	// CheckpointBytes is the size of the commands decided
 	// between two checkpoints, at most 4 MiB; 0: 3 MiB.
 	CheckpointBytes int
+	// LogBytes is the size of the write-ahead log beyond which old commands are compacted into the database, at least
+	// 32 MiB; 0: 1 GiB, or a sixth of a small volume. The log exceeds it under a heavy load. It may change at each start.
+	LogBytes int64
 	// SnapshotBytes is the minimum size of the commands applied between two images of
 	// the machine; 0: 32 MiB. If the last image is larger, its size is the minimum.
 	SnapshotBytes int64
@@ -195,6 +199,8 @@ func (o *Options) complete() (config.Servers, error) {
 	case o.ReserveBytes < 0 || o.CheckpointBytes < 0 || o.SnapshotBytes < 0:
 		return nil, fmt.Errorf("Options.ReserveBytes %d, CheckpointBytes %d, SnapshotBytes %d: want at least 0",
 			o.ReserveBytes, o.CheckpointBytes, o.SnapshotBytes)
+	case o.LogBytes != 0 && o.LogBytes < node.MinLogBytes:
+		return nil, fmt.Errorf("Options.LogBytes %d: want at least %d, or 0 for the default", o.LogBytes, node.MinLogBytes)
 	case o.CommandBytes != 0 && (o.CommandBytes < MaxCommand || o.CommandBytes > MaxLargeCommand):
 		return nil, fmt.Errorf("Options.CommandBytes %d: want %d to %d", o.CommandBytes, MaxCommand, MaxLargeCommand)
 	case o.CommandBytes > MaxCommand && o.Machine == nil:

@@ -25,6 +25,13 @@ func TestAWrongVariableIsAUsageError(t *testing.T) {
 	}
 }
 
+func TestTheLimitOfTheLogHasAVariable(t *testing.T) {
+	t.Setenv("PAXOS_LOG_BYTES", "31MiB")
+	for _, args := range [][]string{{"server", "--cluster", "none"}, {"start-servers", "none"}, {"acceptor", "--id", "1", "--config", "none"}} {
+		failsWith(t, cli.ExitUsage, args, "PAXOS_LOG_BYTES: ", "want at least 32MiB")
+	}
+}
+
 func TestACommandsOwnClusterInheritsNoSettings(t *testing.T) {
 	growth, _, err := lab.NewBench().Find([]string{"growth"})
 	if err != nil {

@@ -55,6 +55,10 @@ func (o *Options) warnIfLogIsElsewhere() {
 		"remedy", "stop the process, and replace this link or mount point with a plain folder that has the same files")
 }
 
+// MinLogBytes is the lowest Options.LogBytes that users may set. It is eight of the usual
+// segments, which hold the longest incomplete chunk; every checkpoint would otherwise copy that chunk.
+const MinLogBytes = 8 * segmentBytes
+
 // logSize returns LogBytes, or the default for the volume. 0 is the default of package storage.
 func (o *Options) logSize() int64 {
 	if o.LogBytes != 0 || !o.onDisk() {

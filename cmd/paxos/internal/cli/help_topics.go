@@ -109,12 +109,13 @@ Wherever a command takes --json, it also takes --output json and -o json.`,
   PAXOS_INSECURE   like --insecure, if it is true or 1
   PAXOS_METRICS    like --metrics
   PAXOS_LOG_LEVEL  like --log-level
+  PAXOS_LOG_BYTES  like --log-bytes
   PAXOS_WINDOW     like --window of 'paxos client'
 
 'paxos server' has a variable for each flag except --init and --join: PAXOS_DATA_DIR is like
 --data-dir, and PAXOS_CLUSTER names the cluster file. 'demo', 'bench' and 'torture' ignore
-all of these. 'start-servers' reads PAXOS_INSECURE and the variables for tokens and
-certificates, and passes on PAXOS_LOG_LEVEL and PAXOS_METRICS.
+all of these. 'start-servers' reads PAXOS_INSECURE, PAXOS_LOG_BYTES and the variables for
+tokens and certificates, and passes on PAXOS_LOG_LEVEL and PAXOS_METRICS.
 
   TMPDIR           folder for the temporary stores of 'demo', 'bench' and
                    'start-servers --temporary', and for a backup that is read from stdin

@@ -51,7 +51,8 @@ type Flags struct {
 	// For roles with a store.
 	dataDir    string
 	init       bool
-	join       bool // for acceptors
+	join       bool         // for acceptors
+	logBytes   cli.LogBytes // for acceptors
 	checkpoint int
 	reserve    int64 // for acceptors and learners
 	scrub      cli.ScrubFlag
@@ -77,6 +78,7 @@ func (f *Flags) register(cmd *cobra.Command, role protocol.Role) {
 	}
 	if role == protocol.RoleAcceptor {
 		flags.BoolVar(&f.join, "join", false, "join a running cluster that this acceptor was added to; creates the store if there is none")
+		f.logBytes.Register(cmd)
 	}
 	if reserve, ok := defaultReserves[role]; ok {
 		cli.ReserveVar(cmd, &f.reserve, reserve.Bytes)
@@ -135,7 +137,7 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	if s.log, err = cli.NewLogger(cmd, fmt.Sprintf("%s-%d", role, f.id), cmp.Or(f.LogLevel, "info")); err != nil {
 		return s, err
 	}
-	if err = cli.ProtectionsFromEnvironment(cmd); err != nil {
+	if err = errors.Join(cli.ProtectionsFromEnvironment(cmd), f.logBytes.FromEnvironment(cmd)); err != nil {
 		return s, err
 	}
 	if err = f.monitoring.Resolve(cmd); err != nil {
@@ -231,7 +233,7 @@ func (f *Flags) start(cmd *cobra.Command, role protocol.Role, run roleRunner) er
 		Self: s.self, Cluster: s.cluster, Quorum: s.quorum, Transport: l.transport, Network: l.describe,
 		Log: s.log, DataDir: s.dataDir, Init: s.flags.init || s.flags.join, CheckpointBytes: s.flags.checkpoint,
 		ScrubInterval: s.flags.scrub.Option(), PortCheck: s.config.PortCheck, Probe: s.flags.monitoring.Serve(page, s.log),
-		ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)),
+		ReserveBytes: s.flags.reserve, ReservePercent: cli.ReservePercent(cmd, int(defaultReserves[role].Percent)), LogBytes: int64(s.flags.logBytes),
 	})
 	if errors.As(err, new(*cli.Failure)) {
 		return err

@@ -42,6 +42,7 @@ type serverFlags struct {
 	clusterName string
 	listen      string
 	reserve     int64
+	logBytes    cli.LogBytes
 	priority    uint32
 	scrub       cli.ScrubFlag
 	maxValue    cli.MaxValue
@@ -138,6 +139,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	flags.StringVar(&f.clusterName, "cluster-name", "", "`NAME` of the cluster, the same for all servers; never change it (default: derived from the addresses)")
 	flags.StringVar(&f.listen, "listen", "", "`ADDRESS` to listen on (default: the IP address in the line; all addresses if the line has a host name)")
 	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
+	f.logBytes.Register(cmd)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
 	f.scrub.Register(cmd)
 	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
@@ -343,8 +345,8 @@ func (s *listServer) engineOptions() engine.Options {
 		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Listener: s.first, Log: s.log,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,
 		Priority: s.flags.priority, Timing: cli.ElectionTiming(s.flags.election), ScrubInterval: s.flags.scrub.Option(),
-		AutoRebuild: s.flags.autoRebuild,
-		GetTokens:   s.live.peerTokens, Insecure: s.security.insecure,
+		AutoRebuild: s.flags.autoRebuild, LogBytes: int64(s.flags.logBytes),
+		GetTokens: s.live.peerTokens, Insecure: s.security.insecure,
 	}
 	if s.joinAt != "" {
 		o.Join = true

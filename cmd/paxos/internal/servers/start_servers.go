@@ -26,6 +26,7 @@ type startServersFlags struct {
 	temporary bool
 	restart   bool
 	reserve   int64
+	logBytes  cli.LogBytes
 	maxValue  cli.MaxValue
 	security  securityFlags
 }
@@ -64,9 +65,11 @@ and its exit code is returned; with --restart it is started again.`,
 		Annotations: cli.ExitsOfProcess(),
 		Args:        cobra.ExactArgs(1),
 		// This hook runs before PreRun. The servers get the result as flags.
-		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error { return cli.ProtectionsFromEnvironment(cmd) },
-		PreRun:            DropVariables(cli.EnvLogLevel, cli.EnvMetrics), // it reads no log, and with PAXOS_METRICS=0 each server chooses a port
-		RunE:              cli.Action(f.run),
+		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
+			return errors.Join(cli.ProtectionsFromEnvironment(cmd), f.logBytes.FromEnvironment(cmd))
+		},
+		PreRun: DropVariables(cli.EnvLogLevel, cli.EnvMetrics), // it reads no log, and with PAXOS_METRICS=0 each server chooses a port
+		RunE:   cli.Action(f.run),
 	}
 	flags := cmd.Flags()
 	flags.Uint16Var(&f.port, "port", config.DefaultPort, "`PORT` of lines without one in the cluster file")
@@ -74,6 +77,7 @@ and its exit code is returned; with --restart it is started again.`,
 	flags.BoolVar(&f.temporary, "temporary", false, "begin with an empty list, in a new temporary folder that is not removed")
 	flags.BoolVar(&f.restart, "restart", false, "restart a server that exited by itself, after 0.2 to 10 s")
 	cli.ReserveVar(cmd, &f.reserve, defaultReserve)
+	f.logBytes.Register(cmd)
 	f.maxValue.Register(cmd, "")
 	f.security.register(cmd)
 	flags.String("log-level", "", "log `LEVEL` of the servers: trace, debug, info, warn, error or off (also "+cli.EnvLogLevel+"; default info)")
