@@ -174,7 +174,7 @@ func (c *core) assemble(restored storage.Restored, w wiring) (err error) {
 func (c *core) applied(i protocol.Instance, value []byte) {
 	// There is no machine yet during the replay of the log, whose decisions are those of an earlier life.
 	if c.machine != nil && c.o.Log.IsTrace() {
-		c.o.Log.Trace("decided", "instance", uint64(i), "value", describe.Style{}.Text(protocol.Value(value)), "length", c.machine.List.Length())
+		c.o.Log.Trace("decided", "instance", i.String(), "value", describe.Style{}.Text(protocol.Value(value)), "length", c.machine.List.Length())
 	}
 	if watch := c.o.environment.watch.Applied; watch != nil {
 		watch(i, value)

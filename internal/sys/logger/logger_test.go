@@ -58,6 +58,16 @@ func TestTheLevelOfTheHandlerCounts(t *testing.T) {
 	}
 }
 
+func TestIsTraceFollowsTheHandler(t *testing.T) {
+	var level slog.LevelVar
+	log := Choose(nil, textLogger(new(bytes.Buffer), slog.HandlerOptions{Level: &level}))
+	for to, want := range map[slog.Level]bool{slog.LevelDebug: false, -8: true} {
+		if level.Set(to); log.IsTrace() != want {
+			t.Errorf("at %s, IsTrace is %t", to, !want)
+		}
+	}
+}
+
 func TestTheSourceIsTheCodeThatLogs(t *testing.T) {
 	var out bytes.Buffer
 	Choose(nil, textLogger(&out, slog.HandlerOptions{AddSource: true})).Info("here")
