@@ -15,6 +15,8 @@ type Style struct {
 	Payloads bool
 }
 
+const hidden = "(hidden)"
+
 // Message returns a message's type and its Fields, like "prepare ballot=3.1.0001 from=1".
 func (s Style) Message(m protocol.Message) string {
 	line := m.Type().String()
@@ -29,7 +31,11 @@ func (s Style) Fields(m any) iter.Seq2[string, string] {
 	return func(yield func(name, text string) bool) {
 		for field, f := range reflect.Indirect(reflect.ValueOf(m)).Fields() {
 			_, always := f.Interface().(protocol.Value) // the empty value is the no-op
-			if (always || !f.IsZero()) && !yield(strings.ToLower(field.Name), s.Text(f.Interface())) {
+			text := s.Text(f.Interface())
+			if field.Name == "Token" && !s.Payloads { // a client takes that of its Ping from its nonce
+				text = hidden
+			}
+			if (always || !f.IsZero()) && !yield(strings.ToLower(field.Name), text) {
 				return
 			}
 		}
@@ -45,7 +51,7 @@ func (s Style) Text(v any) string {
 		return fmt.Sprintf("%d bytes", len(v))
 	case protocol.Nonce:
 		if !s.Payloads { // a nonce opens its session again
-			return "(hidden)"
+			return hidden
 		}
 		return fmt.Sprintf("%q", strings.TrimRight(string(v[:]), "\x00"))
 	case protocol.Peer:

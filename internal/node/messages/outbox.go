@@ -48,17 +48,17 @@ func (o *Outbox) Send(sends []protocol.Send) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, s := range sends {
-		if tracing {
-			trace(o.Log, "sent", recipient(s), o.Self.ID, s.Msg)
-		}
 		if o.Watch != nil {
 			o.Watch(s)
 		}
-		if o.isLocal(s) {
-			continue
-		}
 		if r, ok := s.Msg.(*protocol.LinkReport); ok { // only here is the order of all goroutines' messages known
 			r.Sent = o.SentTo(s.Only.ID)
+		}
+		if tracing {
+			trace(o.Log, "sent", recipient(s), o.Self.ID, s.Msg)
+		}
+		if o.isLocal(s) {
+			continue
 		}
 		start := len(o.buffer)
 		o.buffer = protocol.AppendMessage(o.buffer, o.Cluster, o.Self, s.Msg)

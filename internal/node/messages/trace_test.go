@@ -56,7 +56,8 @@ func TestEachMessageHasALineWithoutItsPayloads(t *testing.T) {
 		`submit: peer=%s run="session 4 commands 5-6"`:                                          &protocol.Submit{Run: run},
 		`opened: peer=%s nonce="(hidden)" session=4`:                                            &protocol.Opened{Nonce: nonce, Session: 4},
 		`piece: peer=%s kind=2 total=6 data="6 bytes"`:                                          &protocol.Piece{Kind: protocol.BlobChunk, Total: 6, Data: secret},
-		`RollCall: peer=%s`: control.RollCall{}.Encode(),
+		`ping: peer=%s token="(hidden)"`:                                                        &protocol.Ping{Token: 77},
+		`RollCall: peer=%s`:                                                                     control.RollCall{}.Encode(),
 	} {
 		var log strings.Builder
 		passing(t, hclog.New(&hclog.LoggerOptions{Level: hclog.Trace, Output: &log, DisableTime: true}), m)()
