@@ -194,10 +194,9 @@ func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
 	for range 70 {
 		s.paxos("append", s.File(), long, "--quiet")
 	}
-	for i, value := range []string{"2", "true"} {
-		want := fmt.Sprintf("appended at index %d;", 71+i)
-		if got := onTerminal(value); !strings.HasPrefix(got, want) || !strings.Contains(got, "--quiet") || len(got) > 200 {
-			t.Errorf("want %q and a hint, got %d bytes: %.200q", want, len(got), got)
+	for _, value := range []string{"2", "true"} {
+		if got := onTerminal(value); !strings.HasPrefix(got, "appended;") || !strings.Contains(got, "--quiet") || !strings.Contains(got, "paxos list "+s.File()) || len(got) > 1000 {
+			t.Errorf("want a confirmation and a hint, got %d bytes: %.200q", len(got), got)
 		}
 	}
 	if got := s.paxos("append", s.File(), "3"); got != "[1, "+strings.Repeat(long+", ", 70)+"2, true, 3]\n" {

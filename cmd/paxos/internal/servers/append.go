@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/big"
 	"slices"
 	"strings"
@@ -42,17 +43,16 @@ FILE is the cluster file. VALUE is any JSON value, or any text with --string. Th
 list is printed up to the new value, in JSON on one line, such as [1, 2, 3]. With
 --quiet only the index of the value is printed, from 0. An integer may have leading zeros
 or a plus sign: 007 is the number 7. To keep the zeros, use --string.
-A terminal gets the index instead of a list of more than 1 MiB; a pipe or a file always
-gets the whole list.
+A terminal gets a confirmation instead of a list of more than 1 MiB; a pipe or a file gets
+a list of any size.
 
 With --if-length N the value is appended only if the list has exactly N values.
 Otherwise the command prints the length in its error, and exits with code 3.
 
-Unless the output is a terminal, an integer without these flags is sent to
-/proposer/client-request, without a session. It is repeated only if no server has
-accepted it: if the response is lost, the outcome is unknown. In all other cases the
-request is repeated, also at other servers, until it is answered, and the value is
-appended exactly once.`,
+An integer without these flags is sent to /proposer/client-request, without a session.
+It is repeated only if no server has accepted it: if the response is lost, the
+outcome is unknown. In all other cases the request is repeated, also at other
+servers, until it is answered, and the value is appended exactly once.`,
 		Example: `  paxos append servers 7
   paxos append servers 7 --server 2 --quiet
   paxos append servers --string 'some text'
@@ -75,15 +75,10 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	return f.Call(cmd.Context(), args[0], func(ctx context.Context, c *listclient.Client) error {
-		w := &listWriter{out: bufio.NewWriterSize(terminal.Escaping(cmd.OutOrStdout()), terminalBytes)}
+		w := newListWriter(cmd.OutOrStdout(), args[0])
 		conditional := cmd.Flags().Changed("if-length")
-		// The old endpoint returns no index, which a terminal gets in place of a long list.
-		onTerminal := terminal.Is(cmd.OutOrStdout())
-		if _, integer := v.BigInt(); integer && !f.quiet && !conditional && !onTerminal {
-			if err := c.AppendOldEach(cmd.Context(), "", v, w.entry); err != nil {
-				return err
-			}
-			return w.end()
+		if _, integer := v.BigInt(); integer && !f.quiet && !conditional {
+			return w.appendOld(cmd.Context(), c, v)
 		}
 		if len(v.String()) > protocol.MaxPayload {
 			ctx = cmd.Context() // on a slow link, the upload alone may take longer than --timeout
@@ -109,16 +104,10 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 			if err != nil {
 				return fmt.Errorf("value appended at index %d, but reading the list up to it failed: %w", position.Index, err)
 			}
-			if e.Index > position.Index { // a trim has passed the value
-				break
+			if e.Index <= position.Index { // a trim may have passed the value
+				w.entry(e.Value)
 			}
-			if onTerminal && len(e.Value.String())+len(", ]\n") > w.out.Available() { // so nothing was printed yet
-				_, err = fmt.Fprintf(cmd.OutOrStdout(), "appended at index %d; the list is too long for a terminal: "+
-					"use --quiet to print only the index, or redirect the output to get the list\n", position.Index)
-				return err
-			}
-			w.entry(e.Value)
-			if e.Index == position.Index {
+			if e.Index >= position.Index || w.tooLong {
 				break
 			}
 		}
@@ -128,22 +117,54 @@ func (f *appendFlags) run(cmd *cobra.Command, args []string) error {
 
 // listWriter writes a list as [1, 2, 3] on one line.
 type listWriter struct {
-	out   *bufio.Writer
-	count int
+	to      io.Writer
+	out     *bufio.Writer // of to; a terminal gets nothing before the end
+	file    string        // of the cluster, for the hint
+	count   int
+	limited bool // to is a terminal
+	tooLong bool // for that terminal
+}
+
+func newListWriter(to io.Writer, file string) *listWriter {
+	return &listWriter{to: to, out: bufio.NewWriterSize(terminal.Escaping(to), terminalBytes), file: file, limited: terminal.Is(to)}
+}
+
+// appendOld appends an integer without a session, and writes the list in the answer.
+func (w *listWriter) appendOld(ctx context.Context, c *listclient.Client, v value.Value) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	err := c.AppendOldEach(ctx, "", v, func(entry value.Value) {
+		if w.entry(entry); w.tooLong {
+			stop()
+		}
+	})
+	if err != nil && !w.tooLong { // a server sends the list only after the append
+		return err
+	}
+	return w.end()
 }
 
 func (w *listWriter) entry(v value.Value) {
+	text := v.String()
+	if w.tooLong = w.tooLong || w.limited && len(text)+len(", ]\n") > w.out.Available(); w.tooLong {
+		return
+	}
 	before := ", "
 	if w.count == 0 {
 		before = "["
 	}
 	w.count++
 	_, _ = w.out.WriteString(before) // errors are sticky; end returns them
-	_, _ = w.out.WriteString(v.String())
+	_, _ = w.out.WriteString(text)
 }
 
 // end closes the list. It is not an error if the reader has exited.
 func (w *listWriter) end() error {
+	if w.tooLong {
+		_, err := fmt.Fprintf(w.to, "appended; the list is too long for a terminal: 'paxos list %s' prints it, and with --quiet the next append prints only its index\n",
+			terminal.ShellWords(w.file))
+		return err
+	}
 	if w.count == 0 { // the value was trimmed at once
 		_, _ = w.out.WriteString("[")
 	}
