@@ -30,9 +30,10 @@ func TestAcknowledgedValuesSurviveKills(t *testing.T) {
 	c.check()
 
 	for _, whom := range []string{"a follower", "the leader", "all"} {
+		c.progress()
 		leader := c.leader()
 		victims := map[string][]int{"a follower": {leader%3 + 1}, "the leader": {leader}, "all": {1, 2, 3}}[whom]
-		c.progress()
+		c.submit()
 		t.Logf("killing %s after %d acknowledged values", whom, c.acked)
 		c.kill(victims)
 		if len(victims) == 1 {
@@ -48,12 +49,19 @@ func TestAcknowledgedValuesSurviveKills(t *testing.T) {
 	t.Logf("all servers have the %d acknowledged values", c.acked)
 }
 
-// progress returns when 500 more values are acknowledged, and leaves further appends in flight.
+// submit begins 100 further appends, and does not wait for them.
+func (c *cluster) submit() {
+	for range 100 {
+		next := value.Int(int64(c.acked + len(c.inFlight)))
+		c.inFlight = append(c.inFlight, c.client.Begin(c.ctx, next))
+	}
+}
+
+// progress returns when 500 more values are acknowledged.
 func (c *cluster) progress() {
 	for range 500 {
-		for len(c.inFlight) < 100 {
-			next := value.Int(int64(c.acked + len(c.inFlight)))
-			c.inFlight = append(c.inFlight, c.client.Begin(c.ctx, next))
+		if len(c.inFlight) < 100 {
+			c.submit()
 		}
 		_, err := c.inFlight[0].Wait(c.ctx) // the client repeats the request, also at other servers
 		c.must(err)

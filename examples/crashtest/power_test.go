@@ -29,6 +29,7 @@ func TestAcknowledgedValuesSurviveAPowerCutAtEveryWrite(t *testing.T) {
 		values = append(values, fmt.Sprint(i))
 	}
 	for _, target := range []string{"files", "database"} {
+		atRisk := 0 // the most values that were acknowledged before a cut
 		for n := 1; ; n++ {
 			files, database := vfs.NewMem(uint64(n)), kv.NewMemory() // the seed selects what a crash keeps
 			o := storage.Options{FS: files, OpenDB: database.Open, Init: true}
@@ -38,13 +39,14 @@ func TestAcknowledgedValuesSurviveAPowerCutAtEveryWrite(t *testing.T) {
 				o.OpenDB = kv.NewFaulty(database.Open, kv.Fault{Kinds: kv.OpChange, N: n, Err: errPower}).Open
 			}
 			acked, _, err := run(o, 1, values)
-			if err == nil && n > 1 {
+			if err == nil && atRisk >= len(values)/2 { // the run has fewer than n writes
 				t.Logf("cut the power at each of %d writes to the %s", n-1, target)
 				break
 			}
 			if !errors.Is(err, errPower) {
 				t.Fatalf("write %d to the %s: want the power cut, got %v", n, target, err)
 			}
+			atRisk = max(atRisk, acked)
 
 			// Only an early cut can have interrupted the formatting of a store.
 			o = storage.Options{FS: files.Crash(), OpenDB: database.Crash().Open, Init: acked == 0}
