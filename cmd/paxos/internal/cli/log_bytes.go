@@ -31,7 +31,7 @@ func (l *LogBytes) String() string { return strconv.FormatInt(int64(*l), 10) }
 func (l *LogBytes) Set(text string) error {
 	var size SizeLimit
 	if size.Set(text) != nil || size < node.MinLogBytes {
-		return errors.New("want at least 32MiB, such as 64MiB or 2GiB; omit it for the default")
+		return errors.New("want at least 32MiB, without a fraction, such as 1536MiB or 2GiB; omit it for the default")
 	}
 	*l = LogBytes(size)
 	return nil
