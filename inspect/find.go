@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 
 	"paxos/internal/sys/terminal"
@@ -48,7 +49,7 @@ func Find(folders []*Folder, text string, visit func(Match) error) (notes []stri
 			return nil, err
 		}
 	}
-	if err := s.visitListedBelow(^uint64(0)); err != nil {
+	if err := s.visitListedBelow(math.MaxUint64); err != nil {
 		return nil, err
 	}
 	return s.notes(), cmp.Or(r.err(), s.lists.err)
@@ -72,9 +73,16 @@ type search struct {
 // instance visits the matches in the votes for an instance, and the values of the lists before them.
 func (s *search) instance(i protocol.Instance) error {
 	indexed := map[payloadSum]int{} // counts the commands that are visited with an index
-	visitAppended := s.visitPaired
+	visitAppended := s.visitReplayed
+	var older uint64
 	if s.advance(i) {
-		visitAppended = s.visitReplayed
+		older = s.list.Values() - uint64(len(s.latest))
+	} else {
+		visitAppended = s.visitPaired
+		older = s.firstWithVotes(i)
+	}
+	if err := s.visitListedBelow(older); err != nil {
+		return err
 	}
 	chosen := s.chosen(i)
 	if chosen != nil {
@@ -115,6 +123,24 @@ func (s *search) advance(i protocol.Instance) bool {
 	return !s.unsupported && s.list.Applied()+1 == i && s.proven(i) != nil && s.step() && !s.unsupported
 }
 
+// firstWithVotes returns the lowest index that an instance from i on may be shown to have appended. The replay is stuck before i.
+func (s *search) firstWithVotes(i protocol.Instance) uint64 {
+	first := uint64(math.MaxUint64)
+	for _, f := range s.folders {
+		if checkpoint := f.State().List; checkpoint != nil && checkpoint.Applied() >= i { // the replay continues there
+			first = min(first, checkpoint.Values())
+			s.pair()
+		}
+	}
+	for len(s.paired) > 0 && s.paired[0].instance < i { // the replay has proven that instance
+		s.paired = s.paired[1:]
+	}
+	if len(s.paired) > 0 {
+		first = min(first, s.paired[0].index)
+	}
+	return first
+}
+
 // chosen is likeliest, with the highest vote for the value in place of a recorded decision.
 func (r *replay) chosen(i protocol.Instance) *ballot {
 	b := r.likeliest(i)
@@ -145,9 +171,6 @@ func (s *search) visitReplayed(m Match, indexed map[payloadSum]int) error {
 		if !s.lists.selects(p.asEntry()) {
 			continue
 		}
-		if err := s.visitListedBelow(p.index); err != nil {
-			return err
-		}
 		if s.more && s.listed.index == p.index && bytes.Equal(s.listed.payload, p.payload) {
 			s.listed, s.more = s.nextListed()
 		}
@@ -161,13 +184,9 @@ func (s *search) visitReplayed(m Match, indexed map[payloadSum]int) error {
 
 // visitPaired visits the values in the lists that an instance has most likely appended.
 func (s *search) visitPaired(m Match, indexed map[payloadSum]int) error {
-	s.pair()
 	m.Unproven = true
-	for ; len(s.paired) > 0 && s.paired[0].instance <= *m.Instance; s.paired = s.paired[1:] {
+	for ; len(s.paired) > 0 && s.paired[0].instance == *m.Instance; s.paired = s.paired[1:] {
 		o := s.paired[0]
-		if o.instance < *m.Instance { // the replay has proven that instance
-			continue
-		}
 		if err := s.visitListedBelow(o.index); err != nil {
 			return err
 		}
@@ -246,8 +265,11 @@ func (s *search) visitCommands(v protocol.Value, m Match, indexed map[payloadSum
 
 func (s *search) notes() []string {
 	notes := slices.Concat(s.copies, s.caveats())
-	if start := max(s.lists.start, s.lists.first); start > 0 {
-		notes = append(notes, fmt.Sprintf("the values below index %d are trimmed, or replaced by an image; they were searched only where a store or a vote still has them", start))
+	const partly = "the values below index %d are %s, and were searched only where a store or a vote still has them"
+	if s.lists.start > s.lists.first {
+		notes = append(notes, fmt.Sprintf(partly, s.lists.start, "replaced by an image"))
+	} else if s.lists.first > 0 {
+		notes = append(notes, fmt.Sprintf(partly, s.lists.first, "trimmed"))
 	}
 	if s.partial {
 		notes = append(notes, fmt.Sprintf("at most the last %s matches in a checkpoint were paired with their votes; search for a longer text", terminal.Number(maxPaired)))

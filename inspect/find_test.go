@@ -121,7 +121,7 @@ func TestFindDoesNotTakeAVoteForTheValueInACheckpoint(t *testing.T) {
 		m.learn(valueOf(runOf(1, 1, "x-decided")))
 		m.checkpoint()
 	})
-	checkFind(t, one, "x", "x-voted unknown - 2 3 [1]", "x-decided appended 0 - - []")
+	checkFind(t, one, "x", "x-decided appended 0 - - []", "x-voted unknown - 2 3 [1]")
 }
 
 func TestFindShowsTheDecisionOverAHigherVote(t *testing.T) {
@@ -319,4 +319,54 @@ func TestFindPairsWithAHeadWhoseStateRecordIsDamaged(t *testing.T) {
 	f.State().Saved.Applied = 0
 	f.State().Restored.Learned = []protocol.Decision{{Instance: 1}}
 	checkFind(t, []*Folder{f}, "x", "x appended 0 2? 3 [1]")
+}
+
+func TestFindPrintsAValueWithoutVotesBeforeLaterVotes(t *testing.T) {
+	for _, checkpointLast := range []bool{false, true} {
+		all := storesOf(t, 2, func(_ int, m *maker) {
+			first := m.words("x")
+			m.learn(first)
+			if !checkpointLast {
+				m.checkpoint()
+			}
+			m.decide(valueOf(runOf(9, 1, "x-expired")))
+			if checkpointLast {
+				m.checkpoint()
+			}
+		})
+		checkFind(t, all, "x", "x appended 0 - - []", "x-expired decided - 3 3 [1 2]")
+	}
+}
+
+func TestFindDoesNotCountValuesAfterTheCheckpointWhenItPairs(t *testing.T) {
+	one := storesOf(t, 1, func(_ int, m *maker) {
+		m.decide(m.words("x"))
+		m.forgetResults(1)
+		m.checkpoint()
+		m.commit(&protocol.Learned{Decision: protocol.Decision{Instance: 4, Value: valueOf(runOf(1, 2+protocol.SessionWindow, "x"))}})
+	})
+	checkFind(t, one, "x", "x appended 0 2? 3 [1]", "x appended 1025 - - []")
+}
+
+func TestFindEndsWithTheErrorOfItsVisitor(t *testing.T) {
+	one := storesOf(t, 1, func(_ int, m *maker) {
+		m.learn(m.words("x", "x", "x"))
+		m.checkpoint()
+	})
+	if _, err := Find(one, "x", func(Match) error { return os.ErrClosed }); !errors.Is(err, os.ErrClosed) {
+		t.Error(err)
+	}
+}
+
+func TestADroppedChunkOfOneStoreIsNoDamage(t *testing.T) {
+	all := storesOf(t, 2, func(id int, m *maker) {
+		m.learn(m.words("wanted"))
+		m.learn(m.values((3 - id) * protocol.ChunkEntries))
+		m.checkpoint()
+	})
+	all[0].State().Images.Kept = 1
+	all[0].missed.log = true
+	if notes := checkFind(t, all, "wanted", "wanted appended 0 - - []"); !strings.Contains(notes, "replaced by an image") || !strings.Contains(notes, "may be missing") {
+		t.Errorf("notes: %s", notes)
+	}
 }

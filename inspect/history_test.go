@@ -125,3 +125,12 @@ func TestABallotHasLedEvenIfItsVotesAreDroppedWhileTheyAreRead(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 }
+
+func TestAVoteInATornBatchHasNotLed(t *testing.T) {
+	b, err := readBallots(nil, wholeLog)
+	must(t, err)
+	b.survey(new(Folder), &LogEntry{Found: wal.Found{Kind: wal.KindTorn}, Record: &protocol.Voted{Vote: protocol.Vote{Ballot: inRound(4), Instance: 1}}})
+	if len(b.promises)+len(b.led) > 0 {
+		t.Errorf("promises %v, led %v", b.promises, b.led)
+	}
+}

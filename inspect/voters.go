@@ -74,10 +74,7 @@ func (r *replay) voters(i protocol.Instance) []protocol.NodeID {
 			return protocol.IDs(m.Old)
 		}
 	}
-	if slices.ContainsFunc(r.folders, (*Folder).namesVoters) {
-		return nil
-	}
-	return slices.Clone(givenVoters(r.folders))
+	return slices.Clone(givenVoters(r.folders)) // none if a store names them; see checkVoters
 }
 
 // latestVoters returns the voters of the instance after all that the replay and the checkpoints have applied.

@@ -54,7 +54,7 @@ func TestFindAndHistoryExplainAFailOver(t *testing.T) {
 		"0           2  2.2.abcd       2,3      appended  ...ééééééé new order\n", `-           2  1.1.abcd       1        dropped   "old order\x1b[2J"`)
 	prints(t, []string{"inspect", "find", "absent", top}, `nothing that was read in 3 stores contains "absent"`)
 	prints(t, []string{"inspect", "history", top},
-		"1.1.abcd              1  led      1,2,3 ", "2,3 (1 unknown)  1 to 2; kept 1 earlier value\n", `replaced the vote of 1 in ballot 1.1.abcd for instance 2: "old order\x1b[2J"`)
+		"1.1.abcd              1  led      1,2,3 ", "2,3 (1 unknown)  1 to 2; kept 1 instance\n", `replaced the vote of 1 in ballot 1.1.abcd for instance 2: "old order\x1b[2J"`)
 	failsWith(t, cli.ExitUsage, []string{"inspect", "find", "", top}, "TEXT is empty")
 
 	_, out, errOut := inspected(t, "find", "order", top, "--json")

@@ -33,8 +33,8 @@ nodes, running or stopped, or a DIR that contains them. The verdicts are:
   open      these stores show no majority for it; a leader may keep or drop it
   unknown   these stores do not show the voters, or which value was decided
 
-Logs have only the recent votes, so an older value has only its index. The exit code is 0
-also if nothing matches.`,
+Logs have only the recent votes, so VOTERS may lack some, and an old value has only its
+index. The exit code is 0 also if nothing matches.`,
 		Example: `  paxos inspect find 'order 17' paxos-data
   paxos inspect find --json -- -42 paxos-data/server-1 paxos-data/server-2`,
 		Annotations: exitsOfInspect().
@@ -55,7 +55,7 @@ also if nothing matches.`,
 const findColumns = "%12s %11s  %-14s %-8s %-9s %s\n"
 
 func (l *inspection) find(folders []*inspect.Folder, text string) error {
-	var matches, voteless, unproven int
+	var matches, voteless, unproven, unindexed int
 	notes, err := inspect.Find(folders, text, func(m inspect.Match) error {
 		if matches++; matches == 1 {
 			l.text(findColumns, "INDEX", "INSTANCE", "BALLOT", "VOTERS", "VERDICT", "VALUE")
@@ -65,6 +65,9 @@ func (l *inspection) find(folders []*inspect.Folder, text string) error {
 		}
 		if m.Unproven {
 			unproven++
+		}
+		if m.Verdict == inspect.VerdictDecided {
+			unindexed++
 		}
 		return l.match(m, text)
 	})
@@ -76,6 +79,9 @@ func (l *inspection) find(folders []*inspect.Folder, text string) error {
 	}
 	if unproven > 0 && !l.json {
 		notes = append(notes, "?: the list has the value at this index, but these stores do not prove that this instance has appended it")
+	}
+	if unindexed > 0 && !l.json {
+		notes = append(notes, "decided: these stores do not show that this command was appended; it may be a repetition, a part of a value, or have a condition that failed. 'paxos inspect instance N DIR...' shows more")
 	}
 	l.notes(notes)
 	return trimmedFailure(err)

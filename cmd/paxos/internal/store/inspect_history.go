@@ -26,8 +26,9 @@ ascending order. Stores record no times. A ballot is ROUND.PROPOSER.INCARNATION.
 
 A vote is a promise too. The promise of another voter is unknown: it may be compacted, or
 in a store that was not named. A new leader "kept" an instance if it proposed the value of
-the ballot before it again, and "replaced" a vote if it proposed another value. A client may
-have sent a replaced value again; 'paxos inspect find' shows that.`,
+the ballot before it again, as it does for all that no checkpoint has, even if they are
+decided. It "replaced" a vote if it proposed another value. A client may have sent a
+replaced value again; 'paxos inspect find' shows that.`,
 		Example: `  paxos inspect history paxos-data
   paxos inspect history paxos-data/server-1 paxos-data/server-2 --json`,
 		Annotations: exitsOfInspect().With(cli.ExitFailed, "the stores belong to several clusters, or one keeps changing"),
@@ -108,7 +109,7 @@ func instancesText(a inspect.Attempt) string {
 		parts = append(parts, fmt.Sprintf("votes for %s of them", terminal.Number(a.Count)))
 	}
 	if a.Kept > 0 {
-		parts = append(parts, "kept "+terminal.Count(a.Kept, "earlier value", "earlier values"))
+		parts = append(parts, "kept "+terminal.Count(a.Kept, "instance", "instances"))
 	}
 	return strings.Join(parts, "; ")
 }

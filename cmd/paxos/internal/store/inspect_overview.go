@@ -57,9 +57,14 @@ type overviewFacts struct {
 }
 
 type listFacts struct {
-	Length uint64            `json:"length"` // as far as these stores prove
-	First  uint64            `json:"first"`
-	Last   []inspect.Command `json:"last"` // as in the text: escaped and shortened
+	Length uint64      `json:"length"` // as far as these stores prove
+	First  uint64      `json:"first"`
+	Last   []lastValue `json:"last"`
+}
+
+type lastValue struct {
+	Index   uint64 `json:"index"`
+	Preview string `json:"preview"` // as in the text: quoted, escaped and shortened
 }
 
 // overviewJSON prints the overview as a field in the object of "store" or "diff".
@@ -70,7 +75,10 @@ func (l *inspection) overviewJSON(folders []*inspect.Folder) error {
 	}
 	facts := overviewFacts{Stores: o.Stores}
 	if o.Result != inspect.DoNotAgree {
-		facts.List = &listFacts{Length: o.Length, First: o.First, Last: append([]inspect.Command{}, o.Last...)}
+		facts.List = &listFacts{Length: o.Length, First: o.First, Last: []lastValue{}}
+		for _, c := range o.Last {
+			facts.List.Last = append(facts.List.Last, lastValue{Index: *c.Index, Preview: c.Text})
+		}
 		facts.InFlight = append([]inspect.Flight{}, o.InFlight...)
 		facts.Notes = slices.Concat(o.Copies, o.Caveats)
 	}
