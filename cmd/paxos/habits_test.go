@@ -60,7 +60,7 @@ func TestTheCallOfTheOldClientGetsAnAppendThatWorks(t *testing.T) {
 	}
 	for _, args := range []string{"client", "client 1 paxos.conf --port 1", "client --id 1 paxos.conf 1", "learner servers 1"} {
 		if code, _, stderr := call(t, "", strings.Fields(args)...); code != cli.ExitUsage || strings.Contains(stderr, "append") {
-			t.Errorf("paxos %s is no call of the old client, but exits with %d: %s", args, code, stderr)
+			t.Errorf("paxos %s is not a call of the old client, but exits with %d: %s", args, code, stderr)
 		}
 	}
 }

@@ -111,3 +111,12 @@ func TestTheJSONOfTheOverviewKeepsTheFieldsOfStoreAndDiff(t *testing.T) {
 		}
 	}
 }
+
+func TestFindAndHistoryReadAStoreWithoutVotes(t *testing.T) {
+	dir := t.TempDir()
+	store, _, err := storage.Open(storage.Options{Dir: dir, Init: true, Want: storage.Identity{Cluster: 7, Role: protocol.RoleLearner, ID: 1}})
+	ok(t, err)
+	ok(t, store.Close(nil))
+	prints(t, []string{"inspect", "history", dir}, " none ", "no promise and no vote was found")
+	prints(t, []string{"inspect", "find", "x", dir}, "nothing that was read in 1 store")
+}
