@@ -143,7 +143,11 @@ func TestOtherSpellingsPrintTheSame(t *testing.T) {
 		t.Errorf("the append is not shown as applied:\n%s", store)
 	}
 	ok(t, s.Stop())
-	s.says(s.paxos("inspect", "store", s.DataDir(1), "--output", "json"), "inspect", s.DataDir(1), "--json")
-	s.says(s.paxos("inspect", "diff", s.Dir(), "--json"), "inspect", s.Dir(), "--json")
+	for command, dir := range map[string]string{"store": s.DataDir(1), "diff": s.Dir()} {
+		before, _, found := strings.Cut(s.paxos("inspect", dir, "--json"), ",\n  \"overview\": {")
+		if want := s.paxos("inspect", command, dir, "--output", "json"); !found || before+"\n}\n" != want {
+			t.Errorf("want the object of %s, and then the overview:\n%s\ngot:\n%s", command, want, before)
+		}
+	}
 	contains(t, s.paxos("inspect", s.Dir()), "stopped cleanly")
 }
