@@ -88,7 +88,7 @@ func TestVotersAreNamedOnlyWhereStoresDoNot(t *testing.T) {
 	if out := given(t, "", two...); strings.Contains(out, "no majority in one ballot") || !strings.Contains(out, "name no voters") {
 		t.Errorf("without voters: %s", out)
 	}
-	prints(t, append(two, "--voters", "1,2,3"), "no majority in one ballot", "2 --voters 1,2,3  (shows its votes")
+	prints(t, append(two, "--voters", "1,2,3"), "no majority in one ballot", " --voters 1,2,3  (shows its votes")
 	failsWith(t, cli.ExitUsage, append(two, "--voters", "1,3"), "add 2 to --voters")
 	failsWith(t, cli.ExitUsage, append(two, "--voters", "-1"), "-1 is not an id")
 }

@@ -11,6 +11,7 @@ import (
 	servercmd "paxos/cmd/paxos/internal/servers"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/sys/terminal"
 )
 
 func TestValuesAreAppendedAndListed(t *testing.T) {
@@ -195,7 +196,7 @@ func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
 		s.paxos("append", s.File(), long, "--quiet")
 	}
 	for _, value := range []string{"2", "true"} {
-		if got := onTerminal(value); !strings.HasPrefix(got, "appended;") || !strings.Contains(got, "--quiet") || !strings.Contains(got, "paxos list "+s.File()) || len(got) > 1000 {
+		if got := onTerminal(value); !strings.HasPrefix(got, "appended;") || !strings.Contains(got, "--quiet") || !strings.Contains(got, "paxos list "+terminal.ShellWords(s.File())) || len(got) > 1000 {
 			t.Errorf("want a confirmation and a hint, got %d bytes: %.200q", len(got), got)
 		}
 	}

@@ -161,8 +161,8 @@ func (w *listWriter) entry(v value.Value) {
 // end closes the list. It is not an error if the reader has exited.
 func (w *listWriter) end() error {
 	if w.tooLong {
-		_, err := fmt.Fprintf(w.to, "appended; the list is too long for a terminal: 'paxos list %s' prints it, and with --quiet the next append prints only its index\n",
-			terminal.ShellWords(w.file))
+		_, err := fmt.Fprintf(w.to, "appended; the list is too long for a terminal, and --quiet makes the next append print only its index\n"+
+			"to read the list, run: paxos list %s\n", terminal.ShellWords(w.file))
 		return err
 	}
 	if w.count == 0 { // the value was trimmed at once
