@@ -11,7 +11,8 @@
 // [DiskMutex] and [DiskRWMutex] are locks whose holders may wait for a disk. They work like those of package sync, but a goroutine
 // that waits for one does not stop the clock of testing/synctest, in which tests make disks hang.
 //
-// A [Waker] waits in poll(2) for descriptors, an alarm, or a call from another goroutine.
+// A [Waker] waits for descriptors, an alarm, or a call from another goroutine: in poll(2), or on an idle
+// node under Linux in Go's network poller.
 //
 // A [Yielder] saves CPU time in goroutines that alternate between work and blocking system calls.
 //

@@ -9,6 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Read reads from a descriptor that does not block.
+func Read(fd int, p []byte) (int, error) { return unix.Read(fd, p) }
+
+// Write writes to a descriptor that does not block.
+func Write(fd int, p []byte) (int, error) { return unix.Write(fd, p) }
+
 // Poll blocks the calling thread until a descriptor is ready or the timeout has passed, and returns
 // the number of ready ones. A negative timeout means no limit. A signal ends it with EINTR.
 func Poll(fds []PollFd, timeout time.Duration) (int, error) {

@@ -53,3 +53,10 @@ func DropCached(fd uintptr, length int64) {}
 
 // StartWriting does nothing on this system.
 func StartWriting(fd uintptr, offset, length int64) {}
+
+// poller calls Poll on this system.
+type poller struct{}
+
+func (poller) open() error                                           { return nil }
+func (poller) poll(fds []PollFd, timeout time.Duration) (int, error) { return Poll(fds, timeout) }
+func (poller) close() error                                          { return nil }

@@ -16,12 +16,6 @@ type PollFd = unix.PollFd
 // Readable is the event of a descriptor from which data can be read.
 const Readable = unix.POLLIN
 
-// Read reads from a descriptor that does not block.
-func Read(fd int, p []byte) (int, error) { return unix.Read(fd, p) }
-
-// Write writes to a descriptor that does not block.
-func Write(fd int, p []byte) (int, error) { return unix.Write(fd, p) }
-
 // Close closes a descriptor.
 func Close(fd int) error { return unix.Close(fd) }
 

@@ -11,6 +11,15 @@ import (
 	"time"
 )
 
+const (
+	// longWait is the time after which the runtime takes the processor from a thread that blocks.
+	longWait = 10 * time.Millisecond
+	// idleWaits is for how many waits after a long one the node counts as idle: more than a round of heartbeats causes.
+	idleWaits = 16
+	// exactBelow is the timeout below which the timers of the runtime are too coarse.
+	exactBelow = 2 * time.Millisecond
+)
+
 // Waker implements Wake and WakeAt of a transport whose Receive waits in poll(2). Wake and Interrupt
 // store their reason and then load Waiting. Wait does this in the opposite order, so at least one of
 // them sees the other, and a system call is needed only while Wait is running.
@@ -20,6 +29,9 @@ type Waker struct {
 	woken       atomic.Bool // Wake was called since the last call of Handled
 	interrupted atomic.Bool // Interrupt was called since Wait last returned
 	alarm       time.Time   // zero: none
+
+	poller poller
+	idle   int // how many more waits use the poller
 
 	unpark chan struct{} // holds a value if Park must return
 	timer  *time.Timer   // of Park
@@ -35,6 +47,9 @@ func (w *Waker) Open() (err error) {
 	if err != nil {
 		return fmt.Errorf("creating the wake-up event: %w", err)
 	}
+	if err := w.poller.open(); err != nil {
+		return errors.Join(fmt.Errorf("creating the poller: %w", err), w.closeEvent())
+	}
 	w.open = true
 	w.unpark = make(chan struct{}, 1)
 	w.timer = time.NewTimer(math.MaxInt64)
@@ -46,14 +61,14 @@ func (w *Waker) Poll() PollFd {
 	return PollFd{Fd: int32(w.read), Events: Readable}
 }
 
-// Wait blocks the calling thread until one of fds is ready, the alarm fires, or Wake or Interrupt is
+// Wait blocks until one of fds is readable, the alarm fires, or Wake or Interrupt is
 // called. It reports whether the reason is the alarm or a Wake. fds[0] must be the result of Poll.
 func (w *Waker) Wait(fds []PollFd) (woken bool, err error) {
 	w.Waiting.Store(true)
 	defer w.Waiting.Store(false)
-	n, err := Poll(fds, w.timeout())
+	n, err := w.poll(fds)
 	for err == syscall.EINTR {
-		n, err = Poll(fds, w.timeout())
+		n, err = w.poll(fds)
 	}
 	if err != nil {
 		return false, err
@@ -63,6 +78,24 @@ func (w *Waker) Wait(fds []PollFd) (woken bool, err error) {
 	}
 	w.interrupted.Store(false)
 	return n == 0 && w.fireAlarm() || w.woken.Load(), nil
+}
+
+// poll blocks the thread while the node is busy, and only the goroutine while it is idle.
+//
+// A thread that blocks is woken fastest. But after each long wait, the runtime's monitor thread
+// wakes about 60 times before it sleeps again, which would be most of the work of an idle node.
+func (w *Waker) poll(fds []PollFd) (n int, err error) {
+	began, timeout := time.Now(), w.timeout()
+	if w.idle > 0 && (timeout < 0 || timeout >= exactBelow) {
+		n, err = w.poller.poll(fds, timeout)
+	} else {
+		n, err = Poll(fds, timeout)
+	}
+	w.idle = max(w.idle-1, 0)
+	if time.Since(began) >= longWait {
+		w.idle = idleWaits
+	}
+	return n, err
 }
 
 // Park is Wait without descriptors. It blocks only its goroutine.
@@ -165,6 +198,10 @@ func (w *Waker) Close() error {
 		return nil
 	}
 	w.open = false
+	return errors.Join(w.poller.close(), w.closeEvent())
+}
+
+func (w *Waker) closeEvent() error {
 	err := Close(w.read)
 	if w.write != w.read {
 		err = errors.Join(err, Close(w.write))

@@ -41,7 +41,7 @@ func newBatch() *batch {
 // read reads up to a batch of datagrams from the socket without waiting. It
 // returns EAGAIN if there are none.
 func (b *batch) read(fd int) (int, error) {
-	n, _, errno := unix.Syscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&b.messages[0])),
+	n, _, errno := unix.RawSyscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&b.messages[0])),
 		batchDatagrams, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
 		return 0, errno

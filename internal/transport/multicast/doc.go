@@ -14,11 +14,12 @@
 // # Receiving
 //
 // Receive reads its sockets with recvmmsg in the calling goroutine. If there is no data, it
-// blocks its thread in poll(2). It does not use Go's network poller, which takes more than twice
+// blocks its thread in poll(2). A busy node avoids Go's network poller, which takes more than twice
 // as long for a round trip: the poller wakes a thread that looks for a goroutine, which then wakes
 // others, while poll(2) wakes only the waiting thread. ReadBatch of x/net/ipv4 also allocates the
 // sender's address of every datagram, whereas Receive allocates only the returned data. Sending
-// has neither problem and uses WriteBatch.
+// has neither problem and uses WriteBatch. Only an idle node waits in the network poller, which
+// then takes less CPU time: see system.Waker.
 //
 // The disadvantage is that a goroutine made runnable just before its thread blocks waits until
 // another thread finds it. A receiver that passes datagrams to a second goroutine must therefore

@@ -35,7 +35,7 @@ func (t *Transport) openReceive(o Options) error {
 // Receive implements transport.Transport. It reads up to 32 datagrams per group at a time, so
 // that a busy group does not starve the others.
 //
-// It blocks its thread, which delays goroutines that were just made runnable on it; see
+// It may block its thread, which delays goroutines that were just made runnable on it; see
 // "Receiving" in the package documentation.
 func (t *Transport) Receive(into []transport.Datagram) ([]transport.Datagram, error) {
 	t.receiving.Lock()

@@ -83,7 +83,7 @@
 //
 // # Receiving
 //
-// Receive polls plain TCP connections in the calling goroutine and blocks its thread, for the reasons
+// Receive polls plain TCP connections in the calling goroutine and, unless the node is idle, blocks its thread, for the reasons
 // given in package multicast. They are removed from Go's network poller. Other connections (TLS, or
 // in memory) are read by separate goroutines. Without a plain TCP connection, Receive blocks only its
 // goroutine, as testing/synctest requires. TCP limits peers that send faster than this server receives.
