@@ -370,3 +370,20 @@ func TestADroppedChunkOfOneStoreIsNoDamage(t *testing.T) {
 		t.Errorf("notes: %s", notes)
 	}
 }
+
+func TestFindSeesThroughEveryEscapeOfJSON(t *testing.T) {
+	for text, stored := range map[string]string{
+		`say "hi"`:   `"say \"hi\""`,
+		`c:\dir`:     `"c:\\dir"`,
+		"a/b":        `"a\/b"`,
+		"one\ntwo\t": `"one\ntwo\t"`,
+		"bell\a":     `"bell\u0007"`,
+		"a b":        `"a\u0020b"`,
+		"x<y":        `"x\u003cy"`,
+		"size":       `"si\u007Ae"`,
+		"smile 😀":    `"smile \ud83d\ude00"`,
+	} {
+		all := storesOf(t, 2, func(_ int, m *maker) { m.decide(m.words(`"other\n"`, stored)) })
+		checkFind(t, all, text, stored+" appended 1 2 3 [1 2]")
+	}
+}

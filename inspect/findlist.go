@@ -7,6 +7,7 @@ import (
 	"errors"
 	"iter"
 	"math"
+	"regexp"
 	"slices"
 
 	"paxos/internal/core/large"
@@ -18,6 +19,7 @@ import (
 // listSearch searches the lists of some stores as one list.
 type listSearch struct {
 	text    []byte
+	plain   []byte    // the longest part of text that JSON can escape only with escapedASCII
 	folders []*Folder // that keep a list, the longest first
 	chunks  map[*Folder]list.ChunkSource
 	start   uint64 // the first index in the chunks of the longest list
@@ -25,8 +27,18 @@ type listSearch struct {
 	err     error  // why something that a store had at first was not searched
 }
 
+var (
+	plainASCII   = regexp.MustCompile(`[^"\\/\x00-\x1f\x{80}-\x{10ffff}]+`)
+	escapedASCII = regexp.MustCompile(`\\u00[2-7]`)
+)
+
 func newListSearch(folders []*Folder, text string) *listSearch {
 	s := &listSearch{text: []byte(text), chunks: map[*Folder]list.ChunkSource{}}
+	for _, part := range plainASCII.FindAll(s.text, -1) {
+		if len(part) > len(s.plain) {
+			s.plain = part
+		}
+	}
 	for _, f := range folders {
 		if state := f.State(); state.keepsList() {
 			s.folders = append(s.folders, f)
@@ -104,7 +116,8 @@ func (s *listSearch) contains(e list.Entry) bool {
 	if bytes.Contains(payload, s.text) {
 		return true
 	}
-	if bytes.IndexByte(payload, '\\') < 0 {
+	// Decoding takes most of the time, so it is done only where an escape can hide the text.
+	if bytes.IndexByte(payload, '\\') < 0 || !bytes.Contains(payload, s.plain) && !escapedASCII.Match(payload) {
 		return false
 	}
 	tokens := jsontext.NewDecoder(bytes.NewBuffer(payload), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
