@@ -25,13 +25,13 @@ type batchEnd struct {
 }
 
 // batch reads batch seq at start, or returns a stop if it is not there. A seq
-// of 0 accepts any batch.
+// of 0 accepts any batch. The frames that it has verified are all in the buffer afterwards.
 func (r *reader) batch(start int64, seq uint64) (batch, *batchEnd, error) {
 	b := batch{start: start, end: start}
-	sum := uint32(0)
+	r.heads = r.heads[:0]
+	var f frame
 	for {
-		f, err := r.frame(b.end)
-		if err != nil {
+		if err := r.readFrame(&f, start, b.end); err != nil {
 			return b, nil, err
 		}
 		if !f.valid() {
@@ -43,7 +43,7 @@ func (r *reader) batch(start int64, seq uint64) (batch, *batchEnd, error) {
 			if b.seq = seq; seq == 0 {
 				b.seq = decodeMarker(f.payload).seq
 			}
-			got, want := decodeMarker(f.payload), marker{seq: b.seq, bytes: uint32(f.off - start), records: uint32(b.records), sum: sum}
+			got, want := decodeMarker(f.payload), marker{seq: b.seq, bytes: uint32(f.off - start), records: uint32(b.records), sum: crc.Of(r.heads)}
 			if got == want && b.closes == (b.records == 0) {
 				return b, nil, nil
 			}
@@ -54,9 +54,7 @@ func (r *reader) batch(start int64, seq uint64) (batch, *batchEnd, error) {
 			return b, &batchEnd{off: f.off, fault: fault, partial: true, nonzero: true}, nil
 		}
 		b.records++
-		order.PutUint32(r.head[:], f.crc) // as in Batch.Add
-		order.PutUint32(r.head[4:], frameWord(f.typ, len(f.payload)))
-		sum = crc.Extend(sum, r.head[:])
+		r.heads = order.AppendUint32(order.AppendUint32(r.heads, f.crc), frameWord(f.typ, len(f.payload))) // as in Batch.Add
 	}
 }
 

@@ -176,19 +176,26 @@ func BenchmarkAdd(b *testing.B) {
 	}
 }
 
-// BenchmarkOpen measures a restart after a kill, with 64 MiB of log to replay.
+// BenchmarkOpen measures a restart after a kill, with the log in the page cache.
 func BenchmarkOpen(b *testing.B) {
+	for _, c := range []struct{ commits, records, bytes int }{{64, 1000, 1024}, {512, 1024, 64}, {5120, 1, 64}} {
+		b.Run(fmt.Sprintf("%dx%dx%dB", c.commits, c.records, c.bytes), func(b *testing.B) { benchmarkOpen(b, c.commits, c.records, c.bytes) })
+	}
+}
+
+func benchmarkOpen(b *testing.B, commits, records, bytes int) {
 	o := diskOptions(filepath.Join(b.TempDir(), "log"))
 	l, _, _, err := tryOpen(o, Position{})
 	must(b, err)
-	payload := make([]byte, 1024)
+	payload := make([]byte, bytes)
 	var batch Batch
-	for range 64 {
+	for range commits {
 		batch.Reset()
-		addAll(&batch, 1000, payload)
+		addAll(&batch, records, payload)
 		_, err := l.Commit(&batch)
 		must(b, err)
 	}
+	must(b, l.Prepare())
 	must(b, l.lock.Close()) // killed
 	b.ReportAllocs()
 	for b.Loop() {

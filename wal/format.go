@@ -34,6 +34,9 @@ func frameBytes(payload int) int {
 // frameWord returns the second word of a frame's header: type and payload length.
 func frameWord(typ uint8, payload int) uint32 { return uint32(payload)<<8 | uint32(typ) }
 
+// splitWord is the inverse of frameWord.
+func splitWord(word uint32) (typ uint8, payload int) { return uint8(word), int(word >> 8) }
+
 // frameCRC returns the checksum of a frame: its type, length, payload and padding.
 func frameCRC(frame []byte) uint32 { return crc.Of(frame[4:]) }
 

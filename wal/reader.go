@@ -1,35 +1,45 @@
 package wal
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // blockBytes is the size of reads, and of writes that fill a file with zeros.
 const blockBytes = 256 << 10
 
-// reader reads the frames of one segment through a buffer of blockBytes, or of one frame if that
-// is larger. Returned data is valid until the next call.
+// reader reads the frames of one segment through a buffer of blockBytes, which grows
+// to hold a larger frame or batch. Returned data is valid until the next call.
 type reader struct {
 	*segment
 	buf   []byte
-	start int64                  // offset of buf in the file
-	head  [frameHeaderBytes]byte // scratch memory of batch
+	start int64  // offset of buf in the file
+	heads []byte // scratch memory of batch
 }
 
-// reset switches the reader to another segment and keeps its buffer.
-func (r *reader) reset(s *segment) { *r = reader{segment: s, buf: r.buf[:0]} }
+// reset switches the reader to another segment and keeps its memory.
+func (r *reader) reset(s *segment) { *r = reader{segment: s, buf: r.buf[:0], heads: r.heads} }
 
 // window returns the buffered bytes from off on, at least n. off+n must be within the segment.
+// Bytes from off on that are already in the buffer are not read again.
 func (r *reader) window(off int64, n int) ([]byte, error) {
-	if off >= r.start && off+int64(n) <= r.start+int64(len(r.buf)) {
-		return r.buf[off-r.start:], nil
+	var kept []byte
+	if off >= r.start && off <= r.start+int64(len(r.buf)) {
+		kept = r.buf[off-r.start:]
 	}
-	want := int(min(int64(max(n, blockBytes)), r.size-off))
-	if cap(r.buf) < want {
-		r.buf = make([]byte, want)
+	if len(kept) >= n {
+		return kept, nil
 	}
-	r.buf, r.start = r.buf[:want], off
-	if err := r.read(r.buf, off); err != nil {
+	want := blockBytes
+	if n > want { // the rest of a large batch must not be read frame by frame
+		want += n
+	}
+	want = int(min(int64(want), r.size-off))
+	r.buf, r.start = slices.Grow(append(r.buf[:0], kept...), want-len(kept))[:want], off
+	next := off + int64(len(kept))
+	if err := r.read(r.buf[len(kept):], next); err != nil {
 		r.buf = r.buf[:0]
-		return nil, fmt.Errorf("wal: read %s at %d: %w", r.path, off, err)
+		return nil, fmt.Errorf("wal: read %s at %d: %w", r.path, next, err)
 	}
 	return r.buf, nil
 }
@@ -46,26 +56,33 @@ type frame struct {
 	damage  error  // if it touches a block that cannot be read
 }
 
-func (f frame) valid() bool { return f.fault == "" }
+func (f *frame) valid() bool { return f.fault == "" }
 
 // frame reads the frame at off.
-func (r *reader) frame(off int64) (frame, error) {
-	f := frame{off: off}
+func (r *reader) frame(off int64) (f frame, err error) {
+	err = r.readFrame(&f, off, off)
+	return f, err
+}
+
+// readFrame reads the frame at off into f. The bytes from keep to off stay in the buffer.
+func (r *reader) readFrame(f *frame, keep, off int64) error {
+	*f = frame{off: off}
+	before := int(off - keep)
 	if off+frameHeaderBytes > r.size {
 		f.fault, f.empty = "the segment ends", true
-		return f, nil
+		return nil
 	}
-	head, err := r.window(off, frameHeaderBytes)
+	data, err := r.window(keep, before+frameHeaderBytes)
 	if err != nil {
-		return f, err
+		return err
 	}
 	if f.damage = r.checkReadable(off, frameHeaderBytes); f.damage != nil {
 		f.fault = faultUnreadable
-		return f, nil
+		return nil
 	}
-	word := order.Uint32(head[4:])
-	payload := int(word >> 8)
-	f.typ, f.bytes = uint8(word), int64(frameBytes(payload))
+	head := data[before:]
+	typ, payload := splitWord(order.Uint32(head[4:]))
+	f.typ, f.bytes = typ, int64(frameBytes(payload))
 	marks := f.typ == typeCommit || f.typ == typeClose
 	switch { // the length is checked before the payload is read
 	case order.Uint64(head) == 0:
@@ -78,21 +95,22 @@ func (r *reader) frame(off int64) (frame, error) {
 		f.fault = fmt.Sprintf("frame of %d bytes goes beyond the end of the segment", f.bytes)
 	}
 	if f.fault != "" {
-		return f, nil
+		return nil
 	}
-	all, err := r.window(off, int(f.bytes))
-	if err != nil {
-		return f, err
+	if end := before + int(f.bytes); end > len(data) {
+		if data, err = r.window(keep, end); err != nil {
+			return err
+		}
 	}
 	if f.damage = r.checkReadable(off, f.bytes); f.damage != nil {
 		f.fault = faultUnreadable
-		return f, nil
+		return nil
 	}
-	all = all[:f.bytes]
+	all := data[before:][:f.bytes]
 	f.payload = all[frameHeaderBytes : frameHeaderBytes+payload]
 	f.crc = order.Uint32(all) ^ positionMask(r.logID, r.id, off)
 	if f.crc != frameCRC(all) {
 		f.fault = "frame with a wrong checksum"
 	}
-	return f, nil
+	return nil
 }

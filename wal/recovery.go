@@ -268,21 +268,23 @@ func (rc *recovery) batches(off int64) error {
 	}
 }
 
-// replayBatch calls replay for the records of a valid batch.
+// replayBatch calls replay for the records of the batch that the reader has just verified.
+// They come from its buffer: a second read from the disk could return other bytes.
 func (rc *recovery) replayBatch(b batch) error {
-	off := b.start
+	frames, err := rc.reader.window(b.start, int(b.end-b.start))
+	if err != nil {
+		return err
+	}
+	at := Position{rc.reader.id, b.start}
 	for range b.records {
-		f, err := rc.reader.frame(off)
-		if err != nil {
+		typ, payload := splitWord(order.Uint32(frames[4:]))
+		// The capacity is cut, so that an append to the payload cannot change the next frame.
+		if err := rc.replay.record(at, typ, slices.Clip(frames[frameHeaderBytes:][:payload])); err != nil {
 			return err
 		}
-		if !f.valid() {
-			return cmp.Or(f.damage, corrupt(rc.reader.path, off, "read twice, and different the second time: %s", f.fault))
-		}
-		if err := rc.replay.record(Position{rc.reader.id, off}, f.typ, f.payload); err != nil {
-			return err
-		}
-		off += f.bytes
+		size := frameBytes(payload)
+		frames = frames[size:]
+		at.Offset += int64(size)
 	}
 	return nil
 }

@@ -72,7 +72,14 @@ func (s *segment) readFull(p []byte, off int64) error {
 
 // checkReadable returns the damage if read has met a bad block within the n bytes at off.
 func (s *segment) checkReadable(off, n int64) error {
-	for block := off / vfs.BlockBytes; s.badBlocks != nil && block*vfs.BlockBytes < off+n; block++ {
+	if s.badBlocks == nil { // inlined, which a replay needs for each frame
+		return nil
+	}
+	return s.findBadBlock(off, n)
+}
+
+func (s *segment) findBadBlock(off, n int64) error {
+	for block := off / vfs.BlockBytes; block*vfs.BlockBytes < off+n; block++ {
 		if cause := s.badBlocks[block]; cause != nil {
 			return unreadable(s.path, block*vfs.BlockBytes, cause)
 		}
