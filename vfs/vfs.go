@@ -70,6 +70,14 @@ type Allocator interface {
 	Allocate(size int64) error
 }
 
+// HoleFinder is implemented by a File that knows which of its parts were never written.
+type HoleFinder interface {
+	File
+	// DataEnd returns an offset from which on the file was never written, and reads as zeros.
+	// Data that is not synced counts as written. It returns an error if it cannot be sure.
+	DataEnd() (int64, error)
+}
+
 // BlockBytes is the unit in which a file from [DirectWriter.Direct] is written.
 const BlockBytes = 4 << 10
 

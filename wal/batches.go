@@ -73,7 +73,7 @@ func (r *reader) markerAt(off int64) (m marker, closes, ok bool, err error) {
 // findMarker returns the first valid marker at or after off that satisfies wanted.
 func (r *reader) findMarker(off int64, wanted func(marker) bool) (at int64, m marker, ok bool, err error) {
 	commit, closing := frameWord(typeCommit, markerPayloadBytes), frameWord(typeClose, markerPayloadBytes)
-	for ; off+markerBytes <= r.size; off += frameAlignment {
+	for ; off < r.dataEnd() && off+markerBytes <= r.size; off += frameAlignment {
 		head, err := r.window(off, frameHeaderBytes)
 		if err != nil {
 			return 0, marker{}, false, err

@@ -34,7 +34,7 @@ func (r *reader) window(off int64, n int) ([]byte, error) {
 	if n > want { // the rest of a large batch must not be read frame by frame
 		want += n
 	}
-	want = int(min(int64(want), r.size-off))
+	want = max(n, int(min(int64(want), r.dataEnd()-off))) // a hole is read only on request
 	r.buf, r.start = slices.Grow(append(r.buf[:0], kept...), want-len(kept))[:want], off
 	next := off + int64(len(kept))
 	if err := r.read(r.buf[len(kept):], next); err != nil {

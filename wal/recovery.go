@@ -212,6 +212,7 @@ func (rc *recovery) segment(id uint64, from Position) error {
 	if err != nil {
 		return err
 	}
+	s.findHole()
 	rc.open = append(rc.open, s)
 	rc.report.Segments++
 	rc.reader.reset(s)
@@ -254,6 +255,7 @@ func (rc *recovery) batches(off int64) error {
 			return err
 		}
 		if st != nil {
+			rc.reader.checkHole(st)
 			rc.batchEnds = append(rc.batchEnds, *st)
 			rc.report.Torn = rc.report.Torn || st.partial
 			return st.damage

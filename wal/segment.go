@@ -21,6 +21,8 @@ type segment struct {
 	source diskread.File
 	// filled is the offset up to which the blocks need no zeros; see fillAhead.
 	filled int64
+	// hole is the number of bytes at the end that were never written when recovery began; see findHole.
+	hole int64
 	// badBlocks has the errors of the blocks that could not be read, by their numbers.
 	badBlocks map[int64]error
 }

@@ -29,9 +29,9 @@ func (rc *recovery) cleanTail() error {
 		if i == 0 {
 			off = cmp.Or(rc.last.start, tail)
 		}
-		for n := int64(0); off < s.size; off += n {
+		for n := int64(0); off < s.dataEnd(); off += n {
 			// Zeros end at the end of a block, because only a write of all of it replaces an unreadable one.
-			if n = min(s.size-off, blockBytes-off%vfs.BlockBytes); off < tail {
+			if n = min(s.dataEnd()-off, blockBytes-off%vfs.BlockBytes); off < tail {
 				n = min(tail-off, blockBytes)
 			}
 			data, err := rc.reader.window(off, int(n))
