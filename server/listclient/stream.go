@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"paxos/internal/sys/system"
-	"paxos/server/value"
 )
 
 // stream is a list or a watch that continues at another server if it is interrupted.
@@ -179,11 +178,10 @@ func beginsAt(h http.Header, index uint64) bool {
 
 // pass yields the next entry.
 func (s *stream) pass(l *sender, text []byte) *Error {
-	v, err := value.Parse(string(text))
-	if err != nil {
+	e := Entry{Index: s.next}
+	if err := e.Value.UnmarshalJSON(text); err != nil { // Parse would copy the text twice more
 		return l.reject("an entry: " + err.Error())
 	}
-	e := Entry{Index: s.next, Value: v}
 	s.next, s.worked = s.next+1, true
 	if !s.yield(e, nil) {
 		return errLeft

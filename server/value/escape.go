@@ -20,6 +20,11 @@ const (
 	letters = `"\bfnrt/`
 )
 
+// isCanonicalLetter reports whether canonical text has this letter after a backslash, in a short escape.
+func isCanonicalLetter(b byte) bool {
+	return b == '"' || b == '\\' || b == 'n' || b == 't' || b == 'r' || b == 'b' || b == 'f'
+}
+
 // rewriteString scans a string that is canonical only up
 // to byte n, and returns its canonical text in new memory.
 func rewriteString(text []byte, n int) ([]byte, int, error) {
@@ -33,8 +38,10 @@ func rewriteString(text []byte, n int) ([]byte, int, error) {
 		if err != nil {
 			return nil, 0, err
 		}
-		out = appendRune(out, r)
 		n += size
+		run := text[n : n+plain(text[n:])]
+		out = append(appendRune(out, r), run...)
+		n += len(run)
 	}
 	return nil, 0, &Error{len(text), "unterminated string"}
 }

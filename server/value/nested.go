@@ -5,11 +5,12 @@ import "fmt"
 // MaxDepth is how deep arrays and objects may be nested in a value.
 const MaxDepth = 100
 
-// nested scans an array or an object, and writes its canonical text.
+// nested scans an array or an object. It copies nothing for as long as the text is canonical.
 type nested struct {
 	text []byte
 	at   int
-	out  []byte
+	out  []byte // the canonical form of text[:kept]
+	kept int    // the text from here to at is canonical
 }
 
 func scanNested(text []byte) ([]byte, int, error) {
@@ -17,25 +18,36 @@ func scanNested(text []byte) ([]byte, int, error) {
 	if err := s.value(0); err != nil {
 		return nil, 0, err
 	}
-	return s.out, s.at, nil
+	if s.kept == 0 {
+		return text[:s.at], s.at, nil
+	}
+	return append(s.out, text[s.kept:s.at]...), s.at, nil
+}
+
+// replace passes the next n bytes, which have another canonical form.
+func (s *nested) replace(n int, canonical []byte) {
+	s.out = append(append(s.out, s.text[s.kept:s.at]...), canonical...)
+	s.at += n
+	s.kept = s.at
 }
 
 // next skips white space, and returns the next byte, or 0 at the end.
 func (s *nested) next() byte {
-	for ; s.at < len(s.text); s.at++ {
-		if !isSpace(s.text[s.at]) {
-			return s.text[s.at]
+	for s.at < len(s.text) {
+		if b := s.text[s.at]; b > ' ' || !isSpace(b) {
+			return b
 		}
+		s.replace(1, nil)
 	}
 	return 0
 }
 
-// take copies b and returns true if it is next.
+// take passes b and returns true if it is next.
 func (s *nested) take(b byte) bool {
 	if s.next() != b {
 		return false
 	}
-	s.out, s.at = append(s.out, b), s.at+1
+	s.at++
 	return true
 }
 
@@ -47,22 +59,27 @@ func (s *nested) value(depth int) error {
 	case depth == MaxDepth:
 		return &Error{s.at, fmt.Sprintf("arrays and objects are nested more than %d deep", MaxDepth)}
 	case first == '[':
-		return s.elements('[', ']', func() error { return s.value(depth + 1) })
+		return s.elements(']', depth+1)
 	}
-	return s.elements('{', '}', func() error { return s.field(depth + 1) })
+	return s.elements('}', depth+1)
 }
 
 func (s *nested) scalar() error {
 	canonical, n, err := Scan(s.text[s.at:])
-	if err != nil {
+	switch {
+	case err != nil:
 		err.(*Error).At += s.at
 		return err
+	case &canonical[0] == &s.text[s.at]:
+		s.at += n
+	default:
+		s.replace(n, canonical)
 	}
-	s.out, s.at = append(s.out, canonical...), s.at+n
 	return nil
 }
 
-func (s *nested) field(depth int) error {
+// name scans the name of a field and its colon.
+func (s *nested) name() error {
 	if s.next() != '"' {
 		return &Error{s.at, "expected a field name"}
 	}
@@ -72,19 +89,32 @@ func (s *nested) field(depth int) error {
 	if !s.take(':') {
 		return &Error{s.at, "expected a colon"}
 	}
-	return s.value(depth)
+	return nil
 }
 
-// elements scans what lies between two brackets.
-func (s *nested) elements(open, end byte, element func() error) error {
-	s.take(open)
-	for first := true; !s.take(end); first = false {
-		if !first && !s.take(',') {
-			return &Error{s.at, fmt.Sprintf("expected a comma or %q", rune(end))}
+// elements scans from an opening bracket to its end.
+func (s *nested) elements(end byte, depth int) error {
+	s.at++
+	if s.take(end) {
+		return nil
+	}
+	for {
+		if end == '}' {
+			if err := s.name(); err != nil {
+				return err
+			}
 		}
-		if err := element(); err != nil {
+		if err := s.value(depth); err != nil {
 			return err
 		}
+		switch s.next() {
+		case ',':
+			s.at++
+		case end:
+			s.at++
+			return nil
+		default:
+			return &Error{s.at, fmt.Sprintf("expected a comma or %q", rune(end))}
+		}
 	}
-	return nil
 }

@@ -1,6 +1,9 @@
 package value
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // Constants for eight bytes at a time: the lowest and the highest bit of each byte.
 const (
@@ -13,12 +16,14 @@ const (
 // look: ASCII without quotes, backslashes and control characters.
 func plain(text []byte) int {
 	le, rest := binary.LittleEndian, text
-	if len(rest) > 0 && isPlain(rest[0]) { // not between the characters of other scripts
-		for len(rest) >= 32 && special(le.Uint64(rest))|special(le.Uint64(rest[8:]))|special(le.Uint64(rest[16:]))|special(le.Uint64(rest[24:])) == 0 {
-			rest = rest[32:]
+	for len(rest) >= 8 {
+		if found := special(le.Uint64(rest)); found != 0 {
+			return len(text) - len(rest) + bits.TrailingZeros64(found)/8
 		}
-		for len(rest) >= 8 && special(le.Uint64(rest)) == 0 {
-			rest = rest[8:]
+		if rest = rest[8:]; len(text)-len(rest) == 32 { // longer steps pay only in a long run
+			for len(rest) >= 32 && special(le.Uint64(rest))|special(le.Uint64(rest[8:]))|special(le.Uint64(rest[16:]))|special(le.Uint64(rest[24:])) == 0 {
+				rest = rest[32:]
+			}
 		}
 	}
 	for len(rest) > 0 && isPlain(rest[0]) {
@@ -29,7 +34,8 @@ func plain(text []byte) int {
 
 func isPlain(b byte) bool { return b >= ' ' && b < 0x80 && b != '"' && b != '\\' }
 
-// special returns 0 if all of eight bytes are plain. Subtracting c from each byte sets the high
+// special returns 0 if all of eight bytes are plain. Otherwise its lowest bit is in the first byte that is not.
+// Subtracting c from each byte sets the high
 // bit of those below c. The borrow may set the high bit of the next byte too, but only if there
 // is a byte below c. Swapping '"' and ' ' lets one subtraction find quotes and the control characters.
 func special(x uint64) uint64 {

@@ -93,6 +93,9 @@ func scanString(text []byte) ([]byte, int, error) {
 		switch b := text[n]; {
 		case b == '"':
 			return text[:n+1], n + 1, nil
+		case b == '\\' && n+1 < len(text) && isCanonicalLetter(text[n+1]):
+			n += 2
+			continue
 		case b == '\\':
 			return rewriteString(text, n)
 		case b < 0x20:

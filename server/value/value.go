@@ -1,7 +1,6 @@
 package value
 
 import (
-	"encoding/json"
 	"fmt"
 	"math/big"
 	"strconv"
@@ -54,12 +53,14 @@ func Bytes(b []byte) Value {
 
 // Parse parses the JSON text of a value. White space
 // around it is allowed. Errors are of type *Error.
-func Parse(text string) (Value, error) {
+func Parse(text string) (Value, error) { return parse([]byte(text)) }
+
+func parse(text []byte) (Value, error) {
 	front := 0
 	for front < len(text) && isSpace(text[front]) {
 		front++
 	}
-	canonical, n, err := Scan([]byte(text[front:]))
+	canonical, n, err := Scan(text[front:])
 	if err != nil {
 		err.(*Error).At += front
 		return Value{}, err
@@ -77,7 +78,7 @@ func isSpace(b byte) bool { return b == ' ' || b == '\n' || b == '\r' || b == '\
 // FromPayload returns the value of an entry's payload.
 // It returns an error if the payload is not canonical.
 func FromPayload(payload []byte) (Value, error) {
-	v, err := Parse(string(payload))
+	v, err := parse(payload)
 	if err != nil {
 		return Value{}, fmt.Errorf("payload of an entry: %w", err)
 	}
@@ -103,8 +104,11 @@ func (v Value) IsString() bool { return v.text != "" && v.text[0] == '"' }
 
 // Text returns the characters of a string. ok is false for other values.
 func (v Value) Text() (s string, ok bool) {
-	ok = v.IsString() && json.Unmarshal([]byte(v.text), &s) == nil // canonical text has no errors
-	return s, ok
+	if !v.IsString() {
+		return "", false
+	}
+	s, err := strconv.Unquote(v.text) // the escapes of canonical text mean the same in Go
+	return s, err == nil
 }
 
 // Int64 returns an integer. ok is false if v is not one, or does not fit in 64 signed bits.
@@ -126,7 +130,7 @@ func (v Value) MarshalJSON() ([]byte, error) { return v.Payload(), nil }
 
 // UnmarshalJSON accepts what Parse does.
 func (v *Value) UnmarshalJSON(text []byte) error {
-	parsed, err := Parse(string(text))
+	parsed, err := parse(text)
 	if err == nil {
 		*v = parsed
 	}

@@ -162,7 +162,7 @@ func TestOnlyCanonicalTextIsAPayload(t *testing.T) {
 }
 
 func TestScanCopiesNothingThatIsCanonical(t *testing.T) {
-	for _, text := range []string{`12345,`, `"some text é"}`} {
+	for _, text := range []string{`12345,`, `"some text é"}`, `"\"\\\b\f\n\r\t",`, `{"a":[1.50,{},"\n"],"b":null} `} {
 		in := []byte(text)
 		canonical, n, err := Scan(in)
 		if err != nil || n != len(text)-1 || &canonical[0] != &in[0] {
@@ -230,6 +230,7 @@ func TestAValueKeepsItsDigitsAndTheOrderOfItsFieldsOnOneLine(t *testing.T) {
 	deepest := strings.Repeat("[", MaxDepth) + strings.Repeat("]", MaxDepth)
 	for text, want := range map[string]string{
 		"{\r\n  \"z\": 1.10,\n\t\"a\": [ 1E400, -0.0, null ],\n \"z\": \"a \\n\"\n}": `{"z":1.10,"a":[1E400,-0.0,null],"z":"a \n"}`,
+		`[1,-0,"\n\/ and \u0061 more",{"\u0062":2},3]`:                               `[1,0,"\n/ and a more",{"b":2},3]`,
 		`0.1000000000000000000000000000001`:                                          `0.1000000000000000000000000000001`,
 		` null `:                                                                     `null`, `false`: `false`, `{ }`: `{}`, deepest: deepest,
 	} {

@@ -43,10 +43,19 @@ func (f *ValueFormat) Line(payload []byte) []byte {
 		return payload
 	}
 	v, err := value.FromPayload(payload)
-	text, isString := v.Text()
-	// Import keeps a CR within a line, as from a progress bar. One at the end would pass for a part of CR LF.
-	if err != nil || !isString || strings.Contains(text, "\n") || strings.HasSuffix(text, "\r") {
+	if err != nil {
 		return payload
 	}
-	return []byte(text)
+	return f.AppendLine(nil, v)
+}
+
+// AppendLine appends the line for a value to b, without its end.
+func (f *ValueFormat) AppendLine(b []byte, v value.Value) []byte {
+	if f.Text {
+		// Import keeps a CR within a line, as from a progress bar. One at the end would pass for a part of CR LF.
+		if text, ok := v.Text(); ok && !strings.Contains(text, "\n") && !strings.HasSuffix(text, "\r") {
+			return append(b, text...)
+		}
+	}
+	return append(b, v.String()...)
 }

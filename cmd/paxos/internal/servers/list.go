@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -154,6 +155,7 @@ func staleness(f listclient.Freshness) string {
 // the index end. It buffers them only while the output is slower than the source.
 func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries, end uint64) error {
 	printed := uint64(0)
+	var line []byte
 	for e, err := range entries {
 		if err != nil {
 			return cli.ReadableCancel(err)
@@ -161,7 +163,8 @@ func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries, end 
 		if e.Index >= end && !f.follow {
 			break
 		}
-		if err := p.PrintLine(f.line(e)); err != nil {
+		line = f.appendLine(line[:0], e)
+		if err := p.PrintLine(line); err != nil {
 			return err
 		}
 		if printed++; printed == f.limit {
@@ -171,9 +174,11 @@ func (f *listCommandFlags) print(p *lines.Printer, entries cli.ListEntries, end 
 	return nil
 }
 
-func (f *listCommandFlags) line(e listclient.Entry) []byte {
-	if f.json {
-		return fmt.Appendf(nil, `{"index":%d,"value":%s}`, e.Index, e.Value)
+func (f *listCommandFlags) appendLine(b []byte, e listclient.Entry) []byte {
+	if !f.json {
+		return f.format.AppendLine(b, e.Value)
 	}
-	return f.format.Line(e.Value.Payload())
+	b = strconv.AppendUint(append(b, `{"index":`...), e.Index, 10)
+	b = append(append(b, `,"value":`...), e.Value.String()...)
+	return append(b, '}')
 }
