@@ -10,7 +10,7 @@ import (
 
 // cleanTail prepares the end of the log for new batches. It makes the replayed batches durable and
 // zeroes everything after them, so that no remnant can become part of a later batch. It does not
-// write blocks that are already zero.
+// write blocks that are already zero, and does not read the hole at the end of a segment.
 //
 // It writes the last batch again, unchanged. The process that wrote it may have ended before its
 // sync succeeded. After a failed sync the batch may exist only in the page cache, in pages marked

@@ -35,9 +35,8 @@ func plain(text []byte) int {
 func isPlain(b byte) bool { return b >= ' ' && b < 0x80 && b != '"' && b != '\\' }
 
 // special returns 0 if all of eight bytes are plain. Otherwise its lowest bit is in the first byte that is not.
-// Subtracting c from each byte sets the high
-// bit of those below c. The borrow may set the high bit of the next byte too, but only if there
-// is a byte below c. Swapping '"' and ' ' lets one subtraction find quotes and the control characters.
+// Subtracting c from each byte sets the high bit of those below c. The borrow may set the high bit of the next byte
+// too, but only after a byte below c. Swapping '"' and ' ' lets one subtraction find quotes and the control characters.
 func special(x uint64) uint64 {
 	swapped, backslash := x^2*ones, x^'\\'*ones // 0 in each byte that is a backslash
 	return (x | (swapped - '!'*ones) | (backslash - ones)) & highs
