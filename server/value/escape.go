@@ -89,6 +89,24 @@ func unescapeUnicode(text []byte, n int) (r rune, size int, err error) {
 	return r, 12, nil
 }
 
+// unquote returns the characters of a canonical string. Unlike strconv.Unquote, it copies the text between escapes in one step.
+func unquote(text string) string {
+	rest := text[1 : len(text)-1]
+	var out strings.Builder
+	for at := strings.IndexByte(rest, '\\'); at >= 0; at = strings.IndexByte(rest, '\\') {
+		r, _, after, _ := strconv.UnquoteChar(rest[at:], '"') // canonical escapes are valid in Go, and mean the same
+		out.Grow(len(rest))
+		out.WriteString(rest[:at])
+		out.WriteRune(r)
+		rest = after
+	}
+	if out.Len() == 0 {
+		return rest
+	}
+	out.WriteString(rest)
+	return out.String()
+}
+
 // hex4 reads \uXXXX at byte n.
 func hex4(text []byte, n int) (rune, bool) {
 	if len(text) < n+6 || text[n] != '\\' || text[n+1] != 'u' {

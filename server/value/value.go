@@ -107,8 +107,7 @@ func (v Value) Text() (s string, ok bool) {
 	if !v.IsString() {
 		return "", false
 	}
-	s, err := strconv.Unquote(v.text) // the escapes of canonical text mean the same in Go
-	return s, err == nil
+	return unquote(v.text), true
 }
 
 // Int64 returns an integer. ok is false if v is not one, or does not fit in 64 signed bits.
