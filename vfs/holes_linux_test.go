@@ -39,3 +39,12 @@ func TestDataEndFollowsTheLastDataAfterAnyHoles(t *testing.T) {
 		check("only on the disk")
 	}
 }
+
+func TestDataEndDoesNotTrustAnotherFileSystem(t *testing.T) {
+	f, err := OS{}.OpenRead("/proc/version")
+	must(t, err)
+	defer f.Close()
+	if end, err := f.(HoleFinder).DataEnd(); !errors.Is(err, errors.ErrUnsupported) {
+		t.Errorf("got %d, %v, want errors.ErrUnsupported", end, err)
+	}
+}
