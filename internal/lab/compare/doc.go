@@ -6,7 +6,7 @@
 // It is a separate Go module, so that the systems it
 // compares with are not dependencies of the main module.
 //
-//   - writes.go, single.go, readers.go, bulk.go, long.go, wal.go: the published comparisons, each with its flags
+//   - writes.go, single.go, readers.go, bulk.go, long.go, wal.go, clients.go: the published comparisons, each with its flags
 //     and default loads; run.go: what they share; show.go: prints an earlier report;
 //     limits.go: loads that probe the windows and queues of this project;
 //   - measure: what is measured, in which order, and how;

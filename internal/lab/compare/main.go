@@ -19,7 +19,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	cmd := newWrites()
-	cmd.AddCommand(newSingle(), newReaders(), newBulk(), newLong(), newWAL(), newShow(), newLimits(), newJob())
+	cmd.AddCommand(newSingle(), newReaders(), newBulk(), newLong(), newWAL(), newClients(), newShow(), newLimits(), newJob())
 	if err := cmd.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
 		os.Exit(1)

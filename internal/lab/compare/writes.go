@@ -38,7 +38,7 @@ func newWrites() *cobra.Command {
 		Long: `Compare three durable replicas of ours with those of others.
 
 This command measures writes and fail-over, in about 20 minutes. The subcommands
-single, readers, bulk, long and wal measure the other loads.
+single, readers, bulk, long, wal and clients measure the other loads.
 
 Every system runs as three replicas (the multicast roles as three acceptors, a
 proposer and a learner), each a process of its own, with its data on the disk.

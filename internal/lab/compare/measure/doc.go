@@ -4,6 +4,7 @@
 // run.go has the parent, job.go the child, phase.go one phase, long.go a long run of one
 // system, bulk.go and bulk_files.go the work on a whole list, and build.go the build of the programs.
 // logs*.go measure write-ahead logs alone, without replication: package wal and its peers.
+// clients.go measures the clients for other languages, and idle.go the systems at rest.
 // The result is [Raw]: every phase as measured. Package report computes medians from it.
 //
 // Processes are measured from outside, in the same way for all systems:

@@ -49,7 +49,7 @@ func RunJob(ctx context.Context, in io.Reader, out io.Writer, progress func(stri
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(j.Series, func(s Series) bool { return s.Rounds > 0 }) {
+	if j.Clients.Rounds > 0 || slices.ContainsFunc(j.Series, func(s Series) bool { return s.Rounds > 0 }) {
 		if err := j.rounds(ctx); err != nil {
 			return err
 		}
@@ -104,7 +104,10 @@ func (j *job) rounds(ctx context.Context) error {
 			}
 		}
 	}
-	return nil
+	if err := j.clients(ctx, running); err != nil {
+		return err
+	}
+	return j.idle(ctx, running)
 }
 
 // fillPatience is the time limit of a fill, for each of its values.

@@ -34,6 +34,8 @@ type SystemInfo struct {
 	// FailOvers are the times from each kill of the leader's
 	// process until an operation was acknowledged again.
 	FailOvers []time.Duration `json:",omitempty"`
+	// Idle has an element for each window at rest.
+	Idle []Idle `json:",omitempty"`
 }
 
 // ConditionInfo describes a condition, and what it amounted to on this machine.
@@ -65,6 +67,8 @@ type Load struct {
 	// LogStep is what a write-ahead log alone does with batches of PerSync records: a commit or a replay.
 	LogStep string `json:"log_step,omitempty"`
 	PerSync int    `json:"per_sync,omitempty"`
+	// Language is that of the client, unless it is Go. Only clients in the same language are compared.
+	Language string `json:"language,omitempty"`
 }
 
 // String describes the load for a reader.
@@ -72,6 +76,12 @@ func (l Load) String() string {
 	what := terminal.Number(l.Payload) + " B"
 	if l.LogStep != "" {
 		return terminal.Number(l.PerSync) + " × " + what + ": " + l.LogStep
+	}
+	if l.Language != "" {
+		if l.Op == load.Verify {
+			return l.Language + ": replay"
+		}
+		return l.Language + ": " + terminal.Count(l.InFlight, "append", "appends") + " in flight"
 	}
 	switch l.Op {
 	case load.Read:

@@ -35,6 +35,9 @@ type Part struct {
 	LongRuns  []LongRun
 	Bulk      Bulk // work on the whole List
 	Logs      Logs
+	Clients   Clients
+	// IdleWindow is the length of each measurement at rest, after the series; 0: none.
+	IdleWindow time.Duration
 }
 
 // List describes the values of a list. The zero value is an empty list.
@@ -67,6 +70,9 @@ func systemsOf(parts ...Part) []system.System {
 			}
 		}
 		names = append(names, p.Bulk.Systems...)
+		for _, c := range p.Clients.chosen() {
+			names = append(names, c.servers)
+		}
 		for _, l := range p.LongRuns {
 			names = append(names, l.System)
 		}
@@ -94,6 +100,9 @@ func Run(ctx context.Context, o Options) (raw Raw, err error) {
 		return raw, err
 	}
 	for _, part := range o.Parts {
+		if err := installClients(ctx, h.Programs, part.Clients.chosen()); err != nil {
+			return raw, err
+		}
 		part.Condition.Congestion = o.Congestion
 		// Windows need some round trips to open, and a phase must span many.
 		rtt := part.Condition.RoundTrip

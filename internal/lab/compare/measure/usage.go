@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+	"golang.org/x/sys/unix"
 
 	"paxos/internal/lab/local/process"
 	"paxos/internal/sys/system"
@@ -26,6 +27,16 @@ func Of(all []*process.Process) (sum process.Usage, err error) {
 		sum.RSSAnon += u.RSSAnon
 	}
 	return sum, nil
+}
+
+// preciseCPU returns the CPU time of a process in nanoseconds. That of Of counts ticks of 10 ms.
+func preciseCPU(pid int) (time.Duration, error) {
+	const schedulerClock = 2
+	var t unix.Timespec
+	if err := unix.ClockGettime(int32(^pid<<3|schedulerClock), &t); err != nil { // the id of clock_getcpuclockid(3)
+		return 0, fmt.Errorf("read the CPU time of process %d: %w", pid, err)
+	}
+	return time.Duration(t.Nano()), nil
 }
 
 // ResetPeaks resets the peak memory of each process to its current memory.

@@ -56,7 +56,7 @@ func (k ranking) loses(s score) (to score, lost bool) {
 func (r Report) losses() string {
 	t := newTable("system", "condition", "load", "figure", "best peer", "ours", "theirs")
 	t.words = 5
-	rankings := slices.Concat(r.cellRankings(), []ranking{r.failOverRanking()}, r.bulkRankings())
+	rankings := slices.Concat(r.cellRankings(), []ranking{r.failOverRanking(), r.idleRanking()}, r.bulkRankings())
 	for _, system := range r.Systems {
 		for _, k := range rankings {
 			for _, s := range k.scores {

@@ -72,6 +72,10 @@ func (r Report) part(name string) string {
 		return r.stalls()
 	case "logs":
 		return r.logs()
+	case "clients":
+		return r.clients()
+	case "idle":
+		return r.idle()
 	}
 	if slices.ContainsFunc(r.Conditions, func(c measure.ConditionInfo) bool { return c.Name == name }) {
 		return r.summary(name)

@@ -27,13 +27,17 @@ var (
 	delivery = quantity{name: "delivery: p99, ms", of: func(c Cell) float64 { return inMilliseconds(c.DeliveryP99) }}
 	received = quantity{name: "values/s to the readers", of: func(c Cell) float64 { return c.ReadersPerSecond }, moreIsGood: true}
 
-	logRecords = quantity{name: "records/s", of: throughput.of, moreIsGood: true}
+	logRecords   = quantity{name: "records/s", of: throughput.of, moreIsGood: true}
+	clientValues = quantity{name: "values/s", of: throughput.of, moreIsGood: true}
 )
 
 // headline returns the quantity that matters under a load.
 func headline(l measure.Load) quantity {
 	if l.LogStep != "" {
 		return logRecords
+	}
+	if l.Language != "" {
+		return clientValues
 	}
 	if l.Op.ReadsEntries() {
 		return requests

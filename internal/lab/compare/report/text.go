@@ -15,7 +15,7 @@ import (
 
 // WriteText writes all figures as Markdown.
 func (r Report) WriteText(w io.Writer) error {
-	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns(), r.stalls(), r.logs()}
+	parts := []string{r.setup(), r.systems(), r.cells(), r.singleWrites(), r.failOvers(), r.reads(), r.crowds(), r.besideReaders(), r.catchUps(), r.bulkTasks(), r.longRuns(), r.stalls(), r.logs(), r.clients(), r.idle()}
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	_, err := io.WriteString(w, strings.Join(parts, "\n"))
 	return err
@@ -78,7 +78,7 @@ func (r Report) cells() string {
 	for _, condition := range r.Conditions {
 		for _, l := range r.loads(condition.Name) {
 			t := newTable("system", "per second", "slowest round", "fastest round", "of best peer")
-			if l.LogStep == "" { // a log alone has only a rate
+			if l.LogStep == "" && l.Language == "" { // a log alone has only a rate, and clients have a table of their own
 				t.head = append(t.head, "p50, ms", "p99, ms", "max, ms", "CPU", "memory", "written")
 			}
 			if counted {

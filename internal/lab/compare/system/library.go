@@ -83,6 +83,7 @@ func (r *Running) client(ctx context.Context, h Host, program string, spec repli
 		return err
 	}
 	r.clients = append(r.clients, p)
+	r.addresses = spec.Clients
 	if h.Spare && spec.ID == 0 {
 		spec.ID = 1
 		if err := r.client(ctx, h, program, spec); err != nil {

@@ -94,6 +94,15 @@ func (r *Running) RunEverywhere(ctx context.Context, p load.Phase) ([]load.Resul
 	return results, errors.Join(errs...)
 }
 
+// LeaderAddress returns the address for clients of the leader of a system that keeps a list.
+func (r *Running) LeaderAddress(ctx context.Context) (string, error) {
+	server, err := r.server(ctx, Leader)
+	if err != nil {
+		return "", err
+	}
+	return r.addresses[server-1], nil
+}
+
 // server returns the number, from 1, of the leader or of a follower.
 func (r *Running) server(ctx context.Context, at Place) (int, error) {
 	leader, err := r.leader(ctx)

@@ -24,13 +24,14 @@ type Running struct {
 	System
 	dir string
 	// Replicas are the processes of the replicas.
-	Replicas []*process.Process
-	clients  []*process.Process
-	sets     []*process.Set // all processes; the first set has those started by child
-	remotes  []*replica.Remote
-	loaders  []loader                                        // processes that can generate load
-	leader   func(context.Context) (*process.Process, error) // finds the leader; nil: the ready loader
-	members  members                                         // of a system that keeps a list
+	Replicas  []*process.Process
+	clients   []*process.Process
+	sets      []*process.Set // all processes; the first set has those started by child
+	remotes   []*replica.Remote
+	loaders   []loader                                        // processes that can generate load
+	leader    func(context.Context) (*process.Process, error) // finds the leader; nil: the ready loader
+	members   members                                         // of a system that keeps a list
+	addresses []string                                        // at which the servers take clients
 	// ClusterFile is the cluster file of the list servers, and empty for other systems.
 	ClusterFile string
 }
