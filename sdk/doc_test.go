@@ -8,4 +8,5 @@
 //   - drivers_test.go: how a test calls a client in each language, with the programs in testdata.
 //
 // The folder thirdparty checks the servers with clients that this project does not maintain.
+// The folder compare has the loads of `make compare-clients`.
 package sdk

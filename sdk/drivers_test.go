@@ -57,24 +57,30 @@ type language struct {
 }
 
 const (
-	golang  = "go"
-	node    = "node"
-	browser = "browser"
+	golang    = "go"
+	node      = "node"
+	nodeFetch = "node with fetch"
+	browser   = "browser"
 )
 
 var languages = []language{
 	{golang, startGo},
 	{"python", startPython("Client")},
 	{"asyncio", startPython("AsyncClient")},
-	{node, func(t *testing.T, authority string) driver {
-		return startProgram(t, []string{"NODE_EXTRA_CA_CERTS=" + authority}, "node", "testdata/driver.mjs")
-	}},
+	{node, startNode("http")},
+	{nodeFetch, startNode("fetch")},
 	{browser, nil}, // see inTabsOf
 }
 
 func startPython(class string) func(*testing.T, string) driver {
 	return func(t *testing.T, _ string) driver {
 		return startProgram(t, []string{"PYTHONPATH=python"}, "python3", "-B", "-W", "error", "testdata/driver.py", class)
+	}
+}
+
+func startNode(way string) func(*testing.T, string) driver {
+	return func(t *testing.T, authority string) driver {
+		return startProgram(t, []string{"NODE_EXTRA_CA_CERTS=" + authority}, "node", "testdata/driver.mjs", way)
 	}
 }
 

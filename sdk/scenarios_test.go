@@ -56,7 +56,7 @@ var scenarios = []scenario{
 	{name: "balancer", servers: 1, run: aBalancerWithAFrozenServerIsPassed},
 	{name: "limit of a proxy", servers: 1, run: aProxysLimitFailsOnlyItsCall},
 	{name: "lost query", servers: 1, run: anAnswerToAnotherQueryIsPassedOver},
-	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, browser}}, // fetch chooses the address
+	{name: "one name", servers: 1, run: eachAddressOfANameIsTried, except: []string{node, nodeFetch, browser}}, // the platform chooses the address
 	{name: "cut responses", servers: 1, run: aCutResponseTeachesNothing},
 	{name: "TLS and tokens", servers: 1, tls: true, run: onlyTheRightTokenIsServed},
 	{name: "tokens", servers: 1, run: onlyTheRightTokenIsServed},
@@ -102,6 +102,7 @@ func runOwnTests(t *testing.T, tools kit) {
 	for _, command := range [][]string{
 		{"python3", "-B", "-W", "error::ResourceWarning", "-m", "unittest", "discover", "-s", "python", "-p", "test_*.py"},
 		{"node", "javascript/test/client.test.js"},
+		{"node", "javascript/test/client.test.js", "fetch"},
 	} {
 		t.Run(command[0], func(t *testing.T) {
 			needs.Interpreter(t, command[0])

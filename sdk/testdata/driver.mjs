@@ -22,7 +22,8 @@ const show = (entries) => ({
 
 const operations = {
   open({ servers, token, authority }) {
-    client = new paxos.Client(servers, { token, tls: authority !== undefined });
+    const way = globalThis.process?.argv[2] === "fetch" ? { fetch } : {};
+    client = new paxos.Client(servers, { token, tls: authority !== undefined, ...way });
   },
   async append({ values, atomic, ifLength, timeout }) {
     if (values.length === 1) return { numbers: [await client.append(parse(values[0]), { ifLength, timeout })] };

@@ -2,11 +2,14 @@ import { Appender } from "./appender.js";
 import { baseURLs, bearerToken, kindOf, natural, object, positive, refuse } from "./arguments.js";
 import { Position } from "./cursor.js";
 import { PaxosError, failure, withOutcome } from "./errors.js";
+import { isNodesFetch } from "./http.js";
 import { interruptible } from "./interruptible.js";
 import { stringify } from "./json.js";
 import { Retry } from "./retry.js";
 import { Session, WINDOW } from "./session.js";
 import { Transport } from "./transport.js";
+
+/** @typedef {import("./http.js").Reply} Reply */
 
 /** An idle watch gets a comment this often, in milliseconds. */
 const KEEP_ALIVE = 2000;
@@ -58,6 +61,7 @@ export class Client {
       token: bearerToken(token),
       attemptTimeout: positive(attemptTimeout, "attemptTimeout"),
       fetch,
+      bypass: options.fetch === undefined && isNodesFetch(fetch),
     });
     this.#appender = new Appender(this.#transport);
     this.#timeout = positive(timeout, "timeout");
@@ -287,7 +291,7 @@ export class Client {
    * Yields the entries of attempts until one ends without an error.
    * @param {() => Omit<import("./transport.js").Attempt, "limit">} request returns that of the next attempt
    * @param {Limits} limits
-   * @param {(lines: AsyncIterable<string>, headers: Headers) => AsyncIterable<Entry | undefined>} read
+   * @param {(lines: AsyncIterable<string>, headers: Reply["headers"]) => AsyncIterable<Entry | undefined>} read
    *   yields undefined for a sign of life
    * @returns {AsyncGenerator<Entry, void>}
    */
@@ -324,7 +328,7 @@ function stringifyAll(values) {
 
 /**
  * Throws unless a response has the first index and the format that the query named.
- * @param {Headers} headers
+ * @param {Reply["headers"]} headers
  * @param {number | undefined} start
  */
 function checkAnswers(headers, start, mediaType = "") {

@@ -6,6 +6,7 @@ import { IN_BROWSER } from "./pool.js";
 export const LONGEST_TIMER = 2 ** 31 - 1; // setTimeout runs a longer one at once
 const PINGS_PER_LIMIT = 2;
 const SWEEP_SHARE = 1 / 4; // of the silence limit
+const ENDED = new DOMException("the request was ended", "AbortError"); // the default reason records a stack for each request
 const EXHAUSTED =
   "; a browser has only 6 connections to a server, and each watch holds one: share one watch, or use a proxy with HTTP/2";
 
@@ -22,7 +23,7 @@ export class Exchange {
   #request = new AbortController();
   /** When the present wait ends. */
   #deadline = 0;
-  /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
+  /** @type {import("./http.js").Reader | undefined} */
   #reader;
   /** @type {Uint8Array | undefined} the first part of the body, if it was read together with the head */
   #peeked;
@@ -43,7 +44,7 @@ export class Exchange {
 
   /** Closes the connection, unless the response was read to its end. */
   end() {
-    this.#request.abort();
+    this.#request.abort(ENDED);
   }
 
   /**
@@ -67,7 +68,7 @@ export class Exchange {
     this.#reader = response.body?.getReader();
     // Without TLS, Chromium takes the end of a connection for the end of the head. The proof that
     // the head is whole is the header that the servers send after their own ones, or a part of the body.
-    if (IN_BROWSER && !this.#server.tls && this.#reader && !response.headers.has("X-Content-Type-Options")) {
+    if (IN_BROWSER && !this.#server.tls && this.#reader && !response.headers.get("X-Content-Type-Options")) {
       this.#peeked = await this.#read();
       if (!this.#peeked) throw networkFailure(this.#server.name, "the response ended early");
     }
@@ -166,7 +167,8 @@ export class Exchange {
 function networkFailure(server, error) {
   const cause = error?.cause?.errors?.[0] ?? error?.cause ?? error; // a name with several addresses has several errors
   const message = `server ${server}: ${describe(cause)}`;
-  if (/CERT|^UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(cause?.code)) return failure("wrong_server", message, "not_done");
+  const withoutTLS = cause?.code === "EPROTO" && message.includes("wrong version number"); // as node:https reports it
+  if (withoutTLS || /CERT|^UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(cause?.code)) return failure("wrong_server", message, "not_done");
   if (["connect", "getaddrinfo"].includes(cause?.syscall)) return failure("unreachable", message, "not_done");
   return failure("broken", message, "unknown");
 }

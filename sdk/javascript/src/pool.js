@@ -1,4 +1,6 @@
-// The connections that fetch keeps. They cannot be seen or closed, but aborting a request closes its connection.
+// The connections that fetch or node:http keeps. Those of fetch cannot be seen or closed, but aborting a request closes its connection.
+
+import { hasDefaultDispatcher, sendWithNode } from "./http.js";
 
 const { process, MessageChannel } = /** @type {any} */ (globalThis);
 
@@ -13,13 +15,14 @@ const MANY_PINGS = 66;
 const LONG_REST = 1000; // in milliseconds
 const SHORTEST_SWEEP = 50; // in milliseconds; fetch needs a moment to give each request its connection
 
-/** @type {WeakMap<typeof fetch, Map<string, Pool>>} clients with the same fetch share its connections */
+/** @type {WeakMap<Function, Map<string, Pool>>} clients with the same fetch share its connections */
 const pools = new WeakMap();
 
 /** What is known of the connections to one server. */
 export class Pool {
   #fetch;
   #url;
+  #bypass;
   /** How many requests are in flight, without pings. */
   busy = 0;
   /** Whether a connection has failed since the last sweep. Whatever killed it may have killed the idle ones, too. */
@@ -36,21 +39,25 @@ export class Pool {
   /**
    * @param {typeof globalThis.fetch} fetch
    * @param {string} url
+   * @param {boolean} bypass whether node:http may take the place of fetch
    */
-  static of(fetch, url) {
-    const byURL = pools.get(fetch) ?? /** @type {Map<string, Pool>} */ (new Map());
-    const pool = byURL.get(url) ?? new Pool(fetch, url);
-    pools.set(fetch, byURL.set(url, pool));
+  static of(fetch, url, bypass) {
+    const owner = bypass ? sendWithNode : fetch;
+    const byURL = pools.get(owner) ?? /** @type {Map<string, Pool>} */ (new Map());
+    const pool = byURL.get(url) ?? new Pool(fetch, url, bypass);
+    pools.set(owner, byURL.set(url, pool));
     return pool;
   }
 
   /**
    * @param {typeof globalThis.fetch} fetch
    * @param {string} url
+   * @param {boolean} bypass
    */
-  constructor(fetch, url) {
+  constructor(fetch, url, bypass) {
     this.#fetch = fetch;
     this.#url = url;
+    this.#bypass = bypass;
   }
 
   /** Whether the connections were unused for so long that they may have died unnoticed. */
@@ -66,12 +73,13 @@ export class Pool {
   /**
    * @param {string} path
    * @param {RequestInit} request
+   * @returns {Promise<import("./http.js").Reply>}
    */
   async send(path, request) {
-    // Node frees a connection a moment after its response. A caller that continues at once would need a new one, and its lookup.
+    const send = this.#bypass && hasDefaultDispatcher() ? sendWithNode : this.#fetch; // a browser's fetch must not be called as a method
+    // Node's fetch frees a connection a moment after its response. A caller that continues at once would need a new one, and its lookup.
     // Test frameworks that imitate a browser remove MessageChannel.
-    if (!IN_BROWSER && MessageChannel && this.#fetch === globalThis.fetch) await nextTurn();
-    const send = this.#fetch; // a browser's fetch must not be called as a method
+    if (!IN_BROWSER && MessageChannel && send === globalThis.fetch) await nextTurn();
     const began = performance.now();
     const response = await send(this.#url + path, request);
     this.#roundTrip = Math.min(this.#roundTrip, performance.now() - began);
@@ -90,7 +98,8 @@ export class Pool {
     const options = IN_BROWSER ? { mode: "no-cors", cache: "no-store" } : { redirect: "manual" };
     try {
       const response = await this.send("/healthz", { method: "GET", headers: {}, ...options, signal });
-      await response.text();
+      const reader = response.body?.getReader();
+      while ((await reader?.read())?.value); // the end of the body frees the connection
       return response.status < 500; // a proxy answers in place of a dead server
     } catch {
       return false;

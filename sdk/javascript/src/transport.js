@@ -9,6 +9,7 @@ import { IN_BROWSER, Pool } from "./pool.js";
 import { SHORTEST_SILENCE } from "./retry.js";
 
 /** @typedef {import("./cursor.js").Ids} Ids */
+/** @typedef {import("./http.js").Reply} Reply */
 
 const LONGEST_ATTEMPT = 3_600_000; // in milliseconds; a timer cannot wait for ever
 
@@ -44,10 +45,10 @@ export class Transport {
 
   /**
    * @param {string[]} urls
-   * @param {{token: string, attemptTimeout: number, fetch: typeof globalThis.fetch}} options
+   * @param {{token: string, attemptTimeout: number, fetch: typeof globalThis.fetch, bypass: boolean}} options
    */
-  constructor(urls, { token, attemptTimeout, fetch }) {
-    this.servers = urls.map((url) => ({ name: withoutPassword(url), tls: url.startsWith("https:"), pool: Pool.of(fetch, url) }));
+  constructor(urls, { token, attemptTimeout, fetch, bypass }) {
+    this.servers = urls.map((url) => ({ name: withoutPassword(url), tls: url.startsWith("https:"), pool: Pool.of(fetch, url, bypass) }));
     this.attemptTimeout = Math.min(attemptTimeout, LONGEST_ATTEMPT);
     if (token) this.#headers.Authorization = `Bearer ${token}`;
   }
@@ -88,7 +89,7 @@ export class Transport {
    * Sends a request once, and yields what read makes of its successful response. All errors are PaxosErrors.
    * @template T
    * @param {Attempt} attempt
-   * @param {(lines: AsyncIterable<string>, headers: Headers) => AsyncIterable<T>} read throws if the response is invalid
+   * @param {(lines: AsyncIterable<string>, headers: Reply["headers"]) => AsyncIterable<T>} read throws if the response is invalid
    * @returns {AsyncGenerator<T, void>}
    */
   async *stream({ path, body, limit, quiet = 0, upload, ids = {}, signal }, read) {
@@ -140,7 +141,7 @@ export class Transport {
   /**
    * Makes later requests name the cluster of the first response, so that another cluster refuses them.
    * @param {string} server
-   * @param {Headers} headers
+   * @param {Reply["headers"]} headers
    * @param {Ids} ids those of the call
    */
   #bind(server, headers, ids) {
@@ -162,7 +163,7 @@ export class Transport {
 /**
  * Returns the error for a response whose status is not 200.
  * @param {string} server
- * @param {Response} response
+ * @param {Reply} response
  * @param {string} text
  */
 function refusal(server, { status, headers }, text) {

@@ -1,4 +1,5 @@
-// What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server.
+// What the table of scenarios cannot express. 'go test -tags integration ./sdk' runs this with a server,
+// once as it is, and once with the argument fetch.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -9,10 +10,12 @@ import { test } from "node:test";
 
 import { Client, IndexLost, NotDone, OutcomeUnknown } from "../src/index.js";
 import { parse, stringify } from "../src/json.js";
+import "./http.test.js";
 import "./retries.test.js";
 
 const server = process.env.LIST_SERVER;
-const client = (options) => new Client([server], { token: `${process.env.LIST_TOKEN}\n`, ...options });
+const way = process.argv[2] === "fetch" ? { fetch } : {};
+const client = (options) => new Client([server], { token: `${process.env.LIST_TOKEN}\n`, ...way, ...options });
 
 /** Returns a client whose requests get the responses in turn, and the bodies that it sends. */
 function stubbed(...responses) {
@@ -240,7 +243,7 @@ test("calls that follow each other need one connection, and so one lookup", asyn
   });
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity });
+  const log = new Client([`127.0.0.1:${server.address().port}`], { attemptTimeout: Infinity, ...way });
   for (let i = 0; i < 3; i++) await log.length();
   assert.equal(sockets.size, 1);
 });
@@ -253,7 +256,7 @@ test("calls that need no retry succeed under fake timers", () => {
     const program = `
       import { mock } from "node:test";
       ${setUp}
-      const log = new Client([process.env.LIST_SERVER], { token: process.env.LIST_TOKEN });
+      const log = new Client([process.env.LIST_SERVER], { token: process.env.LIST_TOKEN, ${Object.keys(way)} });
       const start = await log.append("faked");
       await log.appendIn(await log.openSession(), [1]);
       for await (const entry of log.read({ start, limit: 1 })) console.log(entry.value);
