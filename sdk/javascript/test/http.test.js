@@ -9,6 +9,7 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { createGzip, gzipSync } from "node:zlib";
 
+import { sendWithNode } from "../src/http.js";
 import { Client } from "../src/index.js";
 
 const REFUSAL = '{"error": {"code": "bad_request", "message": "no", "outcome": "not_done"}}\n';
@@ -106,6 +107,15 @@ test("on a reused connection, no error counts as a failure to connect", async (t
   const log = new Client([address], { attemptTimeout: 60_000 });
   await log.length();
   await assert.rejects(log.trim(1), { name: "OutcomeUnknown" });
+});
+
+test("an aborted body does not look complete, even if all of it has arrived", async (t) => {
+  const [address] = await serve(t);
+  const request = new AbortController();
+  const { body } = await sendWithNode(`http://${address}/healthz`, { signal: request.signal });
+  request.abort(new Error("mine"));
+  await new Promise(setImmediate);
+  await assert.rejects(body.getReader().read(), /mine/);
 });
 
 test("fetch is bypassed only while it is Node's own, with its default settings", async (t) => {
