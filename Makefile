@@ -5,12 +5,12 @@ GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@latest
 FUZZTIME ?= 10s
 DURATION ?= 30m
 COUNT ?= 10000
-PYTHON_FILES = examples/*/*.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py
+PYTHON_FILES = examples/*/*.py harness/paxos/main.py sdk/python/paxos_client sdk/python/example*.py sdk/python/consumer.py sdk/compare/clients.py
 PYTHON_TESTS = sdk/python/test_*.py sdk/testdata/*.py
 SCRIPTS = harness/*.sh harness/paxos/*.sh .ci/run .ci/race .ci/new-user .ci/soak .ci/fuzz .ci/model .ci/portable .ci/release .ci/release-check .ci/package-check \
 	packaging/deb packaging/kubernetes-restart packaging/postinst packaging/prerm packaging/postrm sdk/check jepsen/check
 
-.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check portable test integration race check fuzz model soak bench compare compare-single compare-writes compare-readers compare-bulk compare-long compare-wal compare-check harness cli-page metrics-table govulncheck release release-check clean
+.PHONY: help build fmt fmt-check vet staticcheck shellcheck python-check javascript-check portable test integration race check fuzz model soak bench compare compare-single compare-writes compare-readers compare-bulk compare-long compare-wal compare-clients compare-check harness cli-page metrics-table govulncheck release release-check clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -74,10 +74,10 @@ bench: ## run all benchmarks
 # COMPARE_FLAGS adds flags, as in `make compare-bulk COMPARE_FLAGS="--rounds 5"`.
 COMPARE_OUTPUT = --plots ../../../docs/comparison --page ../../../docs/reference/performance.md
 
-compare: ## run the next six targets in turn, even if one fails; needs root and about 80 minutes
-	$(MAKE) -k -j1 compare-single compare-writes compare-readers compare-bulk compare-long compare-wal
+compare: ## run the next seven targets in turn, even if one fails; needs root and about 85 minutes
+	$(MAKE) -k -j1 compare-single compare-writes compare-readers compare-bulk compare-long compare-wal compare-clients
 
-compare-single: ## measure one write at a time beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the page
+compare-single: ## measure one write at a time, and the CPU time at rest, beside NATS, etcd, hashicorp/raft and dragonboat, and rewrite the page
 	cd internal/lab/compare && go run . single --congestion reno --out ../../../docs/comparison/single.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
 compare-writes: ## measure many writes at once and fail-over beside the same systems, and rewrite the page
@@ -95,12 +95,16 @@ compare-long: ## measure the list servers at full load over minutes, and rewrite
 compare-wal: ## measure package wal beside raft-wal, tidwall/wal, etcd's WAL and a plain file, and rewrite the page
 	cd internal/lab/compare && go run . wal --out ../../../docs/comparison/wal.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
 
-compare-check: ## vet and test that module (without NATS) and examples/raftfsm, and have a short look at ours and two peers
+compare-clients: ## measure the clients for Node and Python beside JetStream's and plain HTTP, and rewrite the page; needs Node 26, npm and Python
+	cd internal/lab/compare && go run . clients --congestion reno --out ../../../docs/comparison/clients.json $(COMPARE_OUTPUT) $(COMPARE_FLAGS)
+
+compare-check: ## vet and test that module (without NATS) and examples/raftfsm, and have a short look at ours and some peers; needs Python
 	cd examples/raftfsm && go vet ./... && go test -vet=off ./...
 	cd internal/lab/compare && go vet -tags integration ./... && go test -tags integration -vet=off ./... && \
 	go run . --quick --phase 200ms --limit 2m --systems paxos-roles,raft-wal --inflight 64 --rates 1000 >/dev/null && \
 	go run . readers --quick --phase 100ms --warmup 50ms --limit 2m --systems paxos-servers --list-mb 1 --watchers 20 --connections 64 >/dev/null && \
-	go run . single --conditions host --rounds 1 --phase 100ms --limit 2m --systems paxos-servers >/dev/null && \
+	go run . single --conditions host --rounds 1 --phase 100ms --idle 100ms --limit 2m --systems paxos-servers >/dev/null && \
+	go run . clients --rounds 1 --phase 100ms --values 1000 --limit 2m --systems paxos-python,http.client >/dev/null && \
 	go run . bulk --list-mb 1 --rounds 1 --phase 200ms --limit 5m --systems paxos-servers,etcd >/dev/null && \
 	go run . wal --rounds 1 --batches 1 --limit 2m >/dev/null && \
 	go run . long --duration 1s --retain-mb 10 --limit 2m >/dev/null

@@ -73,6 +73,6 @@ def run(client: Ours | Plain, start: int, replay: int, callers: int, bytes: int,
 
 if __name__ == "__main__":
     name, address = sys.argv[1:]
-    client = Ours(address) if name == "paxos-python" else Plain(address)
+    client: Ours | Plain = Ours(address) if name == "paxos-python" else Plain(address)
     for line in sys.stdin:
         print(run(client, **json.loads(line)), flush=True)

@@ -54,7 +54,7 @@ func TestAPageThatCannotBeFilledIsLeftAlone(t *testing.T) {
 func TestThePublishedPageShowsThePublishedResultsWithAllLosses(t *testing.T) {
 	page, err := os.ReadFile("../../../../docs/reference/performance.md")
 	must(t, err)
-	for _, name := range []string{"result", "single", "readers", "bulk", "long", "wal"} {
+	for _, name := range []string{"result", "single", "readers", "bulk", "long", "wal", "clients"} {
 		text, err := os.ReadFile("../../../../docs/comparison/" + name + ".json")
 		must(t, err)
 		var r Report
