@@ -40,7 +40,9 @@ class Plain(threading.local):
         return json.load(self._send("POST", "/v1/list", json.dumps({"value": value}).encode()))
 
     def replay(self, start: int, count: int) -> Iterator[Any]:
-        return (json.loads(line.decode()) for line in self._send("GET", f"/v1/list?format=ndjson&from={start}&limit={count}"))
+        with self._send("GET", f"/v1/list?format=ndjson&from={start}&limit={count}") as response:
+            for line in response:
+                yield json.loads(line.decode())
 
 
 def run(client: Ours | Plain, start: int, replay: int, callers: int, bytes: int, seconds: float) -> int:
