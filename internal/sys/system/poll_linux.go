@@ -13,7 +13,7 @@ import (
 )
 
 // The calls that cannot block are raw ones, so that they do not wake the runtime's monitor thread.
-// That thread also preempts goroutines. It still wakes for each timer, such as that of poller.poll.
+// That thread also preempts goroutines, so poller.poll makes sure that it wakes by the timeout.
 
 // Read reads from a descriptor that does not block.
 func Read(fd int, p []byte) (int, error) { return transfer(unix.SYS_READ, fd, p) }
@@ -79,7 +79,9 @@ func (p *poller) poll(fds []PollFd, timeout time.Duration) (n int, err error) {
 	}()
 	var deadline time.Time
 	if timeout >= 0 {
-		deadline = time.Now().Add(timeout)
+		deadline = time.Now().Add(timeout) // the monitor thread sleeps no longer than until the next timer
+	} else {
+		defer unix.Ppoll(nil, &unix.Timespec{}, nil) // or until a call that is not raw
 	}
 	err = p.file.SetReadDeadline(deadline)
 	for _, fd := range fds {

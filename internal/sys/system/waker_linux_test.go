@@ -7,6 +7,7 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -123,5 +124,29 @@ func TestAWaitBlocksItsThreadIfThePollerRefusesADescriptor(t *testing.T) {
 	}
 	if _, state := w.waitUntil(t, func() { _, _ = Write(w.peer, []byte{1}) }); state != "syscall" || w.fds[1].Revents == 0 {
 		t.Errorf("state %q, events %d", state, w.fds[1].Revents)
+	}
+}
+
+func TestAComputationIsPreemptedAfterAnIdleWaitWithoutAnAlarm(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	w := newWaiting(t, idleWaits)
+	// A timer of the kernel ends the wait, because one of the runtime would wake its monitor thread.
+	timer, err := unix.TimerfdCreate(unix.CLOCK_MONOTONIC, unix.TFD_CLOEXEC)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer Close(timer)
+	if err := unix.TimerfdSettime(timer, 0, &unix.ItimerSpec{Value: unix.NsecToTimespec(int64(10 * longWait))}, nil); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Wait([]PollFd{w.Poll(), {Fd: int32(timer), Events: Readable}}); err != nil {
+		t.Fatal(err)
+	}
+	var ran atomic.Bool
+	go ran.Store(true)
+	for end := time.Now().Add(20 * time.Second); !ran.Load(); {
+		if time.Now().After(end) {
+			t.Fatal("another goroutine never got the processor")
+		}
 	}
 }
