@@ -33,6 +33,9 @@ func (r *reader) window(off int64, n int) ([]byte, error) {
 	want := blockBytes
 	if n > want { // the rest of a large batch must not be read frame by frame
 		want += n
+		if want > cap(r.buf) { // and its buffer doubles
+			r.buf = make([]byte, 0, max(want, min(2*cap(r.buf), int(r.size-off))))
+		}
 	}
 	want = max(n, int(min(int64(want), r.dataEnd()-off))) // a hole is read only on request
 	r.buf, r.start = slices.Grow(append(r.buf[:0], kept...), want-len(kept))[:want], off
