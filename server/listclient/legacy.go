@@ -3,7 +3,7 @@ package listclient
 import (
 	"bufio"
 	"context"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
@@ -60,21 +60,25 @@ func (c *Client) AppendOldEach(ctx context.Context, server string, v value.Value
 
 // readState parses {"state": [...]} as it arrives.
 func readState(body io.Reader, each func(value.Value)) error {
-	d := json.NewDecoder(bufio.NewReaderSize(body, readBuffer))
-	for _, want := range []any{json.Delim('{'), "state", json.Delim('[')} {
-		if got, err := d.Token(); err != nil || got != want {
+	d := jsontext.NewDecoder(bufio.NewReaderSize(body, readBuffer), jsontext.AllowDuplicateNames(true))
+	for _, want := range []jsontext.Token{jsontext.BeginObject, jsontext.String("state"), jsontext.BeginArray} {
+		if got, err := d.ReadToken(); err != nil || got.Kind() != want.Kind() || got.String() != want.String() {
 			return fmt.Errorf("%v instead of %v: %w", got, want, orMalformed(err))
 		}
 	}
-	for n := 0; d.More(); n++ {
+	for n := 0; d.PeekKind() != jsontext.KindEndArray; n++ {
 		var v value.Value
-		if err := d.Decode(&v); err != nil {
+		text, err := d.ReadValue() // Decode of encoding/json would scan it once more
+		if err == nil {
+			err = v.UnmarshalJSON(text)
+		}
+		if err != nil {
 			return fmt.Errorf("entry %d: %w", n, err)
 		}
 		each(v)
 	}
 	for range 2 { // the ends of the array and the object
-		if _, err := d.Token(); err != nil {
+		if _, err := d.ReadToken(); err != nil {
 			return orMalformed(err)
 		}
 	}
