@@ -19,6 +19,8 @@ type referenceLog struct {
 	from    Position // where replay begins
 	covered int      // number of batches before from
 	made    int      // makes each batch unique
+
+	segmentBytes int64 // 0: the minimum
 }
 
 // next returns another batch.
@@ -62,7 +64,7 @@ func (w *referenceLog) accept(t tester, records []string) {
 func (w *referenceLog) life(t tester, fsys vfs.FS, batches int) error {
 	t.Helper()
 	o := options(fsys)
-	o.SegmentBytes = MinSegmentBytes
+	o.SegmentBytes = max(w.segmentBytes, MinSegmentBytes)
 	o.KeepRecycled = 2
 	l, records, _, err := tryOpen(o, w.from)
 	if err != nil {
@@ -94,7 +96,7 @@ func (w *referenceLog) life(t tester, fsys vfs.FS, batches int) error {
 func (w *referenceLog) reopen(t tester, fsys *vfs.Mem) *vfs.Mem {
 	t.Helper()
 	o := options(fsys)
-	o.SegmentBytes = MinSegmentBytes
+	o.SegmentBytes = max(w.segmentBytes, MinSegmentBytes)
 	_, records, report, err := tryOpen(o, w.from)
 	must(t, err)
 	w.accept(t, records)

@@ -2,6 +2,7 @@ package wal
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"paxos/internal/lab/testutil/size"
 	"paxos/vfs"
 )
 
@@ -148,5 +150,54 @@ func TestEverythingIsReadIfTheHoleIsInDoubt(t *testing.T) {
 				t.Errorf("%d records, want 1", len(records))
 			}
 		})
+	}
+}
+
+// sparseDisk reports all zeros at the end of a file as a hole, which is the most that a file system may do.
+type sparseDisk struct{ vfs.FS }
+
+func (d sparseDisk) Open(path string) (vfs.File, error) {
+	f, err := d.FS.Open(path)
+	return sparseFile{f}, err
+}
+
+type sparseFile struct{ vfs.File }
+
+func (f sparseFile) DataEnd() (int64, error) {
+	size, err := f.Size()
+	if err != nil {
+		return 0, err
+	}
+	data := make([]byte, size)
+	_, err = f.ReadAt(data, 0)
+	return int64(len(bytes.TrimRight(data, "\x00"))), err
+}
+
+func TestSkippingHolesLosesNothingAfterKillsAndPowerFailures(t *testing.T) {
+	all := operations(t)
+	for n := 1; n <= all; n += size.Stride(7) {
+		mem := vfs.NewMem(uint64(n))
+		mem.TearSectors(n%2 == 1)
+		w := &referenceLog{segmentBytes: 4 * vfs.BlockBytes} // a hole consists of whole blocks
+		for life := range 6 {
+			failing := vfs.NewFaulty(mem, vfs.Fault{N: 1 + (n+life*29)%all, Forever: true, Short: life%3 == 0, Err: errors.New("the process ends")})
+			_ = w.life(t, sparseDisk{failing}, 4*lifeBatches)
+			if life%2 == 0 {
+				mem.Kill()
+				continue
+			}
+			mem = mem.Crash()
+			o := options(sparseDisk{mem})
+			o.SegmentBytes = w.segmentBytes
+			_, records, _, err := tryOpen(o, w.from)
+			must(t, err)
+			w.accept(t, records)
+			mem = mem.Crash()
+			o.FS = mem
+			if _, _, report, err := tryOpen(o, w.from); err != nil || report.Cut != 0 {
+				t.Fatalf("an Open that reads everything finds %d more bytes to zero: %v", report.Cut, err)
+			}
+			mem = w.reopen(t, mem.Crash())
+		}
 	}
 }
