@@ -14,6 +14,7 @@ const { process } = /** @type {any} */ (globalThis);
 
 const IDLE_LIMIT = 4000; // in milliseconds, as in Node's fetch: proxies close idle connections, many after 5 s
 const DISPATCHER = Symbol.for("undici.globalDispatcher.2");
+const OLDER_DISPATCHER = Symbol.for("undici.globalDispatcher.1"); // a program may bring its own, older undici
 
 /** @type {Record<string, unknown>} by module; settings of the global agents do not affect them, as they do not affect fetch */
 const agents = {};
@@ -32,7 +33,7 @@ export function isNodesFetch(fetch) {
  */
 export function hasDefaultDispatcher() {
   const dispatcher = /** @type {any} */ (globalThis)[DISPATCHER];
-  if (dispatcher === undefined) return true; // fetch has not been loaded
+  if (dispatcher === undefined) return !(OLDER_DISPATCHER in globalThis); // fetch has not been loaded
   if (dispatcher.constructor.name !== "Agent" || dispatcher.dispatch !== dispatcher.constructor.prototype.dispatch) return false;
   const symbols = Object.getOwnPropertySymbols(dispatcher);
   const field = (/** @type {string} */ name) => dispatcher[symbols.find(({ description }) => description === name) ?? ""];
@@ -56,12 +57,16 @@ export function sendWithNode(url, { method, headers, body, signal }) {
     const outgoing = http.request(url, { agent, method, headers: { ...headers, "Accept-Encoding": "gzip", "User-Agent": "node" } });
     /** @type {any} */
     let incoming;
-    // Destroying only the request would drop the unread part of a response, and then end it as if it were complete.
-    signal?.addEventListener("abort", () => (incoming ?? outgoing).destroy(signal.reason));
+    signal?.addEventListener("abort", () => {
+      // Destroying only the request would drop the unread part of a response, and then end it as if it were complete.
+      (incoming ?? outgoing).destroy(signal.reason);
+      if (!outgoing.writableFinished) outgoing.destroy(); // a server may answer before it has read the body
+    });
     outgoing.on("error", (/** @type {Error} */ cause) => {
       // Whatever the code of the error, the server may have got a request on a connection that had worked before.
       reject(new Error(cause.message, outgoing.reusedSocket ? {} : { cause }));
     });
+    outgoing.on("close", () => incoming ?? reject(new Error("the connection was closed"))); // the only event after a status 101
     outgoing.on("response", (/** @type {any} */ response) => {
       incoming = decoded(response).on("error", () => {}); // the next read reports it
       const parts = incoming[Symbol.asyncIterator]();
@@ -80,7 +85,8 @@ export function sendWithNode(url, { method, headers, body, signal }) {
  * @param {any} response
  */
 function decoded(response) {
-  if (response.headers["content-encoding"]?.toLowerCase() !== "gzip") return response;
+  const { "content-encoding": encoding = "", "content-length": length } = response.headers;
+  if (!/^(x-)?gzip$/i.test(encoding) || length === "0") return response;
   const gunzip = process.getBuiltinModule("node:zlib").createGunzip();
   return process.getBuiltinModule("node:stream").pipeline(response, gunzip, () => {}); // an error also destroys gunzip
 }

@@ -63,6 +63,17 @@ for (const [way, options] of Object.entries({ "node:http": {}, fetch: { fetch } 
     }
   }
 
+  test(`${way}: a change of the protocol is unknown`, { timeout: 30_000 }, async (t) => {
+    const upgrade = ({ socket }) => socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: other\r\n\r\n");
+    const [address] = await serve(t, failOnce(upgrade));
+    await assert.rejects(client(address).trim(1), { name: "OutcomeUnknown" });
+  });
+
+  test(`${way}: a refusal counts without a body, even if that is said to be compressed`, async (t) => {
+    const [address] = await serve(t, (_, response) => response.writeHead(413, { "Content-Encoding": "gzip", "Content-Length": 0 }).end());
+    await assert.rejects(client(address).trim(1), { name: "NotDone", code: "too_large" });
+  });
+
   test(`${way}: a redirect is not followed`, async (t) => {
     const [address] = await serve(t, failOnce((_, response) => response.writeHead(307, { Location: "/elsewhere" }).end()));
     await assert.rejects(client(address).trim(1), /status 307/);
@@ -142,4 +153,17 @@ test("fetch is bypassed only while it is Node's own, with its default settings",
     const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program], { env: env ?? {}, timeout: 60_000 });
     assert.equal(stdout, `${way}\ntrue\n`, program);
   }
+});
+
+test("node:http: ending a request closes its connection if the response came before the body was sent", { timeout: 30_000 }, async (t) => {
+  const [address] = await serve(t, ({ socket }) => socket.write("HTTP/1.1 413 Too Large\r\nContent-Length: 0\r\n\r\n"));
+  const sockets = [];
+  const note = ({ socket }) => sockets.push(socket);
+  subscribe("net.client.socket", note);
+  t.after(() => unsubscribe("net.client.socket", note));
+  const request = new AbortController();
+  const reply = await sendWithNode(`http://${address}/`, { method: "POST", body: "x".repeat(64 << 20), signal: request.signal });
+  assert.equal((await reply.body.getReader().read()).value, undefined);
+  request.abort();
+  assert.deepEqual(sockets.map(({ destroyed }) => destroyed), [true]);
 });
