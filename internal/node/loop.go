@@ -191,7 +191,7 @@ func (l *loop) flush() error {
 
 // deadline returns when the next turn is needed if no message arrives.
 func (l *loop) deadline() (next protocol.Time, ok bool) {
-	next, ok = l.machine.Deadline()
+	next, ok = l.machine.Alarm()
 	for _, c := range l.components {
 		if at := c.deadline(); at > 0 && (!ok || at < next) {
 			next, ok = at, true

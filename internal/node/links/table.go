@@ -8,7 +8,7 @@ import (
 	"paxos/protocol"
 )
 
-// Every is the interval between two reports to a peer. Servers rely on each other to keep it.
+// Every is the interval between two reports to a peer. Servers rely on each other to keep it within a twentieth.
 const Every = 200 * time.Millisecond
 
 // Config configures a Table.

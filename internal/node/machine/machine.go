@@ -2,6 +2,7 @@ package machine
 
 import (
 	"slices"
+	"time"
 
 	"paxos/internal/base/rtt"
 	"paxos/internal/core/fetch"
@@ -78,7 +79,13 @@ func (m *Machine) Tick(now protocol.Time) {
 }
 
 // Deadline returns when Tick is next needed, if ever.
-func (m *Machine) Deadline() (protocol.Time, bool) {
+func (m *Machine) Deadline() (protocol.Time, bool) { return m.deadline(0) }
+
+// Alarm is Deadline for a process that has no other reason to wake up. It lets the link reports be a little late.
+// On an idle cluster they therefore drift until they share the turn and the packet of every fourth heartbeat.
+func (m *Machine) Alarm() (protocol.Time, bool) { return m.deadline(links.Every / 20) }
+
+func (m *Machine) deadline(reportDelay time.Duration) (protocol.Time, bool) {
 	next, any := m.Learner.Deadline()
 	earlier := func(t protocol.Time, ok bool) {
 		if ok && (!any || t < next) {
@@ -89,7 +96,7 @@ func (m *Machine) Deadline() (protocol.Time, bool) {
 	_, needsCheckpoint := m.donor()
 	earlier(m.CatchUp.retryAt, needsCheckpoint)
 	if m.Links != nil {
-		earlier(m.Links.Deadline(), true)
+		earlier(m.Links.Deadline().Add(reportDelay), true)
 	}
 	if m.Proposer != nil {
 		earlier(m.Proposer.Deadline())
