@@ -150,3 +150,14 @@ func TestAComputationIsPreemptedAfterAnIdleWaitWithoutAnAlarm(t *testing.T) {
 		}
 	}
 }
+
+func TestRawCallsReturnTheErrorOfTheKernel(t *testing.T) {
+	w := newWaiting(t, 0)
+	if _, err := Read(w.peer, make([]byte, 1)); err != unix.EAGAIN {
+		t.Errorf("a read without data: %v", err)
+	}
+	_ = Shutdown(w.peer)
+	if _, err := Write(w.peer, []byte{1}); err != unix.EPIPE {
+		t.Errorf("a write after the end: %v", err)
+	}
+}
