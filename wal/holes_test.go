@@ -43,7 +43,9 @@ func afterAHole(t *testing.T, test func(t *testing.T, o Options, at Position, pu
 					must(t, err)
 					if state == "only on the disk" {
 						must(t, f.Sync())
-						vfs.OS{}.Evict(path)
+						if cache, ok := o.FS.(vfs.Evicter); ok { // on Linux, the one system whose holes are trusted
+							cache.Evict(path)
+						}
 					}
 				})
 			})
