@@ -57,6 +57,7 @@ for (const [way, options] of Object.entries({ "node:http": {}, fetch: { fetch } 
         server.on("connection", () => connections++).on("request", ({ url }) => url === "/v1/trim" && (failedOn ??= connections));
         const log = client(address);
         if (reused) await log.length();
+        await new Promise(setImmediate); // only then is fetch sure to have freed the connection
         await assert.rejects(log.trim(1), { name: "OutcomeUnknown", code: "bad_request" });
         assert.equal(failedOn, 1);
       });
