@@ -85,6 +85,51 @@ func TestASleepCountsOnlyWhileWorkWaits(t *testing.T) {
 	}
 }
 
+func TestCommandsThatWaitThroughASleepShowASlowMachine(t *testing.T) {
+	for name, x := range map[string]struct {
+		applied, arrived uint64 // during the sleep
+		suspended        bool
+		want             Condition
+	}{
+		"some still wait":    {applied: 6, want: Slow},
+		"none waits":         {applied: 20, want: OK},
+		"only new ones wait": {applied: 20, arrived: 1, want: OK},
+		"it was suspended":   {applied: 6, suspended: true, want: OK},
+	} {
+		r := newRunning(Config{})
+		r.SetOthersFit(true)
+		for _, batch := range []uint64{2, 18} {
+			r.o.Length += batch
+			r.pass(second)
+		}
+		r.disk.Uptime += 2 * slowMachine
+		if x.suspended { // unlike a sleep, that does not stop the protocol's time
+			r.now = r.now.Add(2 * slowMachine)
+		}
+		r.o.MachineAt = x.applied
+		r.o.Length += x.arrived
+		for look := range 2 {
+			if r.pass(WatchEvery); r.Stall() != x.want {
+				t.Errorf("%s: %q at look %d, want %q", name, r.Stall(), look, x.want)
+			}
+		}
+	}
+}
+
+func TestASuspensionBeforeAStepAndOneWithinItAreNoSlowMachine(t *testing.T) {
+	r := newRunning(Config{})
+	r.SetOthersFit(true)
+	for _, batch := range []uint64{2, 18} {
+		r.o.Length += batch
+		r.pass(second)
+	}
+	r.o.MachineAt = 6
+	r.suspend(slowMachine)
+	if r.suspend(slowMachine); r.Stall() != OK {
+		t.Errorf("the condition is %q", r.Stall())
+	}
+}
+
 func TestAMemberBelowItsReserveLeadsOnlyIfNoneHasRoom(t *testing.T) {
 	for full, pause := range map[bool]time.Duration{false: noRoomPause, true: fullPause} {
 		r := newRunning(Config{})

@@ -22,7 +22,9 @@ type speed struct {
 	proposedAt protocol.Time
 	decision   time.Duration // the time that the last one took
 
-	backlog   progress // of the state machine; a step is all that was waiting when the step before ended
+	backlog   progress      // of the state machine; a step is all that was waiting when the step before ended
+	length    uint64        // of the list at the last look
+	uptime    time.Duration // of that look
 	othersFit bool
 	slow      bool
 }
@@ -52,7 +54,15 @@ func (m *Member) watchSpeed(now protocol.Time, uptime time.Duration) {
 	measured := now.Sub(s.proposedAt) <= log.previous+log.waited+seenWithin
 	slowDisk := measured && log.takes() >= slowCommit && ClearlySlower(log.takes(), majority)
 
-	s.backlog.stuckFor(now, uptime, Work{Done: m.next.length, Pending: m.seen.machineWork().Pending})
+	backlog := Work{Done: m.next.length, Pending: m.seen.machineWork().Pending}
+	// A step can end unseen during a sleep. The next one has waited since the last look, if that saw its commands.
+	slept := uptime-s.uptime > now.Sub(s.backlog.lookedAt)+WatchEvery
+	if slept && m.seen.MachineAt < s.length {
+		s.backlog.stuckFor(s.backlog.lookedAt, s.uptime, backlog)
+	}
+	s.backlog.stuckFor(now, uptime, backlog)
+	s.length = m.seen.Length
+	s.uptime = uptime
 	s.slow = slowDisk || s.othersFit && s.backlog.takes() >= slowMachine
 }
 
