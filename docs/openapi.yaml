@@ -421,7 +421,7 @@ paths:
                   low: {type: boolean, description: "absent: false; true: the disk of this server is nearly full"}
                   changing: {type: boolean, description: "absent: false; true: a change of the voters is pending"}
                   only_copy: {type: boolean, description: "absent: false; true: losing the disk of this server may lose data"}
-                  condition: {type: string, description: "ok, or why the server cannot do its part: see docs/reference/servers.md"}
+                  condition: {type: string, description: "ok, or why the server cannot do its part: see docs/servers/overview.md"}
                   problem: {type: string, description: "describes a condition other than ok, with the remedy"}
                   catch_up:
                     type: object

@@ -33,7 +33,7 @@
 // It does not need [List], which is for the list servers.
 //
 // docs/library/engine.md is the guide: the rules for a machine, the calls and their errors.
-// docs/library/production.md covers failures, TLS, backups and monitoring, docs/reference/engine.md the
+// docs/library/production.md covers failures, TLS, backups and monitoring, docs/library/engine.md the
 // optional features, and docs/reference/upgrade.md upgrades. examples/kv is a complete program.
 //
 // # Ownership of memory

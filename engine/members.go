@@ -88,7 +88,7 @@ type (
 	Counts        = stats.Counts        // each of the Histograms
 )
 
-// Condition is ConditionOK, or names why a node cannot do its part. It is a string; docs/reference/servers.md
+// Condition is ConditionOK, or names why a node cannot do its part. It is a string; docs/servers/overview.md
 // lists the values. Its method Problem returns a description with the remedy.
 type Condition = node.Condition
 

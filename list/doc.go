@@ -8,7 +8,7 @@
 // exactly the last applied seq of its session plus one. Every other command is skipped.
 // Since a session's commands have the seqs 1, 2, 3, ..., this rule alone ensures that
 // each client's commands are applied exactly once and in order, whatever networks and
-// leaders repeat, reorder or lose. docs/internals/list.md gives the argument.
+// leaders repeat, reorder or lose. docs/internals/protocol.md gives the argument.
 //
 // # Files
 //

@@ -15,7 +15,7 @@ import (
 	"paxos/internal/lab/testutil/needs"
 )
 
-// These scenarios check docs/reference/retries.md.
+// These scenarios check docs/servers/clients.md.
 
 func aSlowLinkCarriesEachValueOnce(w *world) {
 	const count, size = 300, 1000 // 3 s on this link, which is longer than an attempt may be silent

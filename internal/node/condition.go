@@ -8,7 +8,7 @@ import (
 	"paxos/protocol"
 )
 
-// Condition is ConditionOK, or names why a member cannot do its part. It is a string; docs/reference/servers.md
+// Condition is ConditionOK, or names why a member cannot do its part. It is a string; docs/servers/overview.md
 // lists the values. Its method Problem returns a description with the remedy.
 type Condition = health.Condition
 

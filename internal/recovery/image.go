@@ -85,7 +85,7 @@ func (s *Stopped) mustBeList() error {
 	if n == 0 {
 		return refuseWitness(s)
 	}
-	return fmt.Errorf("%w: %s: an image of a program's state replaces the first %d entries (docs/reference/engine.md, Images), and only that program can read it; query a node of the program, or copy the store with paxos backup",
+	return fmt.Errorf("%w: %s: an image of a program's state replaces the first %d entries (docs/library/engine.md, Images), and only that program can read it; query a node of the program, or copy the store with paxos backup",
 		storage.ErrImages, s.dir, n)
 }
 

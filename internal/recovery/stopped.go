@@ -244,7 +244,7 @@ func (s *Stopped) Salvage(from uint64, each func(index uint64, payload []byte) e
 	})
 	visit := func(index uint64, e list.Entry) error {
 		if e.Part {
-			what := "a part of a large command of a program (docs/reference/engine.md, Large commands)"
+			what := "a part of a large command of a program (docs/library/engine.md, Large commands)"
 			if notes.Is(e) {
 				what = fmt.Sprintf("a note of a program's engine (%s)", inspect.CommandOf(e).Note)
 			}

@@ -53,7 +53,7 @@ type Config struct {
 	Transport http.RoundTripper
 
 	// Timeout is how long a request to one server may make no progress; after it, the next server is
-	// tried. A large request has longer, and a call with a short deadline less: see docs/reference/retries.md.
+	// tried. A large request has longer, and a call with a short deadline less: see docs/servers/clients.md.
 	// Default 2 s. If neither this nor DialTimeout is set, both grow up to eightfold while
 	// every server exceeds them, and a short GiveUp counts as a short deadline.
 	Timeout time.Duration

@@ -50,7 +50,7 @@
 // reports that it cannot execute a request, the client tries the next one immediately,
 // and avoids the failed one for a while. It prefers the leader, which responds fastest.
 // Interrupted lists and watches continue at another server with the next entry.
-// An attempt that makes progress is not abandoned; docs/reference/retries.md states the rule.
+// An attempt that makes progress is not abandoned; docs/servers/clients.md states the rule.
 //
 // A Client belongs to the cluster that first answers it. If its servers become another
 // cluster, as after 'paxos restore --new-cluster', every call except Status fails with

@@ -14,7 +14,7 @@ import (
 	"paxos/internal/base/rtt"
 )
 
-// An attempt ends only after silence. docs/reference/retries.md states the rule.
+// An attempt ends only after silence. docs/servers/clients.md states the rule.
 const (
 	// A call with a short timeout leaves a silent server after this share of it, but not before minSilence.
 	attemptsPerCall = 3

@@ -20,5 +20,5 @@
 // A large value is stored in the same way, with two differences. Its data is in [Fragments], which
 // take no index among the values (list/values.go). And it ends with a [Reference], which is an ordinary
 // command: in a client's session it is applied exactly once, however often the data was stored. A trim
-// keeps the fragments of every retained reference (docs/internals/list.md, Trims).
+// keeps the fragments of every retained reference (docs/internals/protocol.md, Trims).
 package large

@@ -1,6 +1,6 @@
 /*
  * Multi-Paxos with trim points, a change of the voters or a rebuild, a damaged log and a wiped store.
- * docs/internals/model.md has the bounds and assumptions; "rule N" refers to protocol/doc.go.
+ * docs/internals/testing.md has the bounds and assumptions; "rule N" refers to protocol/doc.go.
  *
  * Each ballot has a proposer of its own, which never steps down. The proposers are elected in the
  * order of their ballots. An acceptor may handle a leader's request at any later time, again, or

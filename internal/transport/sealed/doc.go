@@ -52,5 +52,5 @@
 // full, new ones must wait: each start of a process takes a place, so at most about 17 clients can
 // start per second with the default tolerance.
 //
-// docs/reference/security.md explains what attacks remain possible, and how to deploy a key.
+// docs/servers/security.md explains what attacks remain possible, and how to deploy a key.
 package sealed

@@ -1,4 +1,4 @@
-// The pace of attempts. See docs/reference/retries.md.
+// The pace of attempts. See docs/servers/clients.md.
 
 import { TEMPORARY } from "./errors.js";
 

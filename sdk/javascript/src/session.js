@@ -60,7 +60,7 @@ export class Session {
     if (code === "forgotten" || code === "trimmed") {
       remedy =
         "the retry cannot be compared: if this is the latest text and no sent value has changed, " +
-        `mark the first ${this.seq - first} as sent and continue with ${this.text()}; otherwise see docs/reference/retries.md`;
+        `mark the first ${this.seq - first} as sent and continue with ${this.text()}; otherwise see docs/servers/clients.md`;
     }
     // A server's own remedy, after the semicolon, is for callers that number their values.
     if (remedy) message = `${message.split(";")[0]}; ${remedy}`;

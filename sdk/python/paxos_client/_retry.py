@@ -1,4 +1,4 @@
-"""How long an attempt may take, whether another follows, and how much it carries: see docs/reference/retries.md."""
+"""How long an attempt may take, whether another follows, and how much it carries: see docs/servers/clients.md."""
 
 from __future__ import annotations
 

@@ -51,7 +51,7 @@ class Session:
         if error.code in ("forgotten", "trimmed"):
             remedy = (
                 "the retry cannot be compared: if this is the latest text and no sent value has changed, "
-                f"mark the first {self.seq - first} as sent and continue with {self.text()}; otherwise see docs/reference/retries.md"
+                f"mark the first {self.seq - first} as sent and continue with {self.text()}; otherwise see docs/servers/clients.md"
             )
         # A server's own remedy, after the semicolon, is for callers that number their values.
         message = f"{error.message.partition(';')[0]}; {remedy}" if remedy else error.message

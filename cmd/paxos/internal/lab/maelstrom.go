@@ -34,7 +34,7 @@ to stderr. It supports two workloads:
   - txn-list-append: transactions of reads and appends, strict-serializable.
 
 The node is the engine of 'paxos server', with its store on disk; only the network is
-Maelstrom's. See docs/internals/maelstrom.md.`,
+Maelstrom's. See docs/internals/jepsen.md.`,
 		Example: `  # a script that Maelstrom can start
   printf '#!/bin/sh\nexec /usr/local/bin/paxos maelstrom\n' > paxos-maelstrom.sh
   chmod +x paxos-maelstrom.sh

@@ -131,7 +131,7 @@ func TestALearnerStoresValuesWheneverAnAcceptorOnItsVolumeDoes(t *testing.T) {
 func TestLearnersLeaveTheSpaceThatADefaultClusterNeedsForATrim(t *testing.T) {
 	const (
 		stores     = 3 + 2 + 3 // acceptors, proposers and learners
-		storeBytes = 10 << 20  // for a trim of values of 1 KiB; see docs/reference/retention.md
+		storeBytes = 10 << 20  // for a trim of values of 1 KiB; see docs/servers/retention.md
 	)
 	if left := resolved(t, protocol.RoleLearner).flags.reserve; left < stores*storeBytes {
 		t.Errorf("a learner leaves %d bytes, want at least %d", left, stores*storeBytes)

@@ -37,4 +37,4 @@ Or let any host do anything:
   %[2]s --insecure
 For a new cluster on this host, use addresses like 127.0.0.1:5001, also in any --listen.
 For a packaged service, follow docs/start/install.md, List servers.
-To give a running cluster its first token, see docs/reference/security.md, Change the tokens`
+To give a running cluster its first token, see docs/servers/security.md, Change the tokens`

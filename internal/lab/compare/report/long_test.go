@@ -30,11 +30,11 @@ func TestALongRunComparesItsEndWithItsBeginning(t *testing.T) {
 func TestEveryImageOfTheLongRunsIsDrawn(t *testing.T) {
 	dir := t.TempDir()
 	must(t, longExample().WritePlots(dir))
-	page, err := os.ReadFile("../../../../docs/comparison/README.md")
+	page, err := os.ReadFile("../../../../docs/reference/performance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	images := regexp.MustCompile(`\]\((long-.+)\)`).FindAllStringSubmatch(string(page), -1)
+	images := regexp.MustCompile(`\]\(\.\./comparison/(long-.+)\)`).FindAllStringSubmatch(string(page), -1)
 	if len(images) != len(timelinePlots) {
 		t.Fatalf("images %q", images)
 	}
