@@ -44,8 +44,7 @@
 //     a ballot above all that it may have lost, and is Restored.Recovering until Checkpoint.Recovered.
 //     If blocks were only unreadable, a later start that can read them ends that, too.
 //
-// docs/internals/storage.md describes the folder, the way to disk, the parts of a store and their locks,
-// the formats, and what Open does in each case.
+// docs/internals/storage.md describes the folder, the way to disk, the formats, and what Open does in each case.
 //
 // Package [paxos/protocol] lists the safety rules that these comments cite by number.
 package storage

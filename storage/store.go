@@ -15,6 +15,9 @@ import (
 
 // Store is an open store. It commits records to the log; its fields lead to the other files. One goroutine
 // may call Commit or CommitOutput. All other methods except Close are safe for concurrent use.
+//
+// The Store calls its three parts, and the Database calls the Reader; no call goes back. A commit takes neither Database.mu
+// nor Reader.logFrontMu, so votes do not wait for a checkpoint. A caller that needs both takes Database.mu first.
 type Store struct {
 	DB     *Database // writes checkpoints, chunks and images, and decides what is kept
 	Reader *Reader   // reads them
