@@ -70,12 +70,11 @@ func TestALinkedFunctionIsInTheLinkedFile(t *testing.T) {
 }
 
 func TestTheReadmeMapsEveryFolderOfGoSource(t *testing.T) {
-	_, section, _ := strings.Cut(read(t, "README.md"), "\n## The source\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	table := section(t, "README.md", "The source")
 	missing := make(map[string]bool)
 	for _, file := range sourceFiles(t) {
 		folder, _, nested := strings.Cut(file, "/")
-		if nested && path.Ext(file) == ".go" && !strings.Contains(section, "[`"+folder+"`]("+folder+")") {
+		if nested && path.Ext(file) == ".go" && !strings.Contains(table, "[`"+folder+"`]("+folder+")") {
 			missing[folder] = true
 		}
 	}
