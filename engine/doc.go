@@ -32,9 +32,9 @@
 // A program implements [Machine]. [Snapshotter], [Batcher], [Durable] and [Checksummer] are optional.
 // It does not need [List], which is for the list servers.
 //
-// docs/library/engine.md is the guide: the rules for a machine, the calls and their errors.
-// docs/library/production.md covers failures, TLS, backups and monitoring, docs/library/engine.md the
-// optional features, and docs/reference/upgrade.md upgrades. examples/kv is a complete program.
+// docs/library/engine.md is the guide: the rules for a machine, the calls, their errors and the optional features.
+// docs/library/production.md covers failures, TLS, backups and monitoring, and docs/reference/upgrade.md
+// upgrades. examples/kv is a complete program.
 //
 // # Ownership of memory
 //

@@ -25,7 +25,6 @@ const (
 )
 
 // startState is what a start does next to get an open store. starter.step has the transitions.
-// docs/internals/storage.md has them as a table, beside the table of verdicts.
 type startState uint8
 
 const (

@@ -40,7 +40,7 @@ copy, which is fast and needs no majority, but the newest values may be missing;
 shows how old the copy may be.
 
 On a terminal, characters that would control it or reorder its text are shown as \uXXXX.
-Pipes and files get the exact bytes.
+Pipes and files get them unchanged.
 
 If the list is trimmed, the output begins with the first retained value, and stderr shows its
 index. The output never skips a value: if the next one was trimmed, the exit code is 6.
