@@ -44,5 +44,5 @@
 //
 // Inside [testing/synctest.Test], that cluster runs in simulated time, so elections and timeouts cost no
 // real time. Commands take no time there: a goroutine that proposes without a pause stops the clock.
-// docs/internals/testing.md lists what else stops it.
+// internal/lab/testbed/doc.go lists what else stops it.
 package enginetest

@@ -23,12 +23,22 @@
 mtype = {
 	nothing, original, new,
 
-	/* Rules. */
-	catch_up, checkpoint_before_trim,
-	own_store, report_bindings, confirm_store, keep_binding,
-	delay, new_majority, settlement,
-	new_id, third_majority,
-	bound, no_promise, hear_leader, confirm_read, read_new_majority, read_recovered, checkpoint_read,
+	/* Rules, each after the number of its safety rule. */
+	catch_up,                     /*  6: a leader proposes only above the trim points that the promises report */
+	checkpoint_before_trim,       /*  7: a vote is deleted only after a durable checkpoint */
+	own_store, confirm_store,     /* 10: promises and votes count only from the store that is recorded for an acceptor */
+	report_bindings,              /* 10: if two processes have recorded different stores for a voter, neither counts */
+	keep_binding,                 /* 10: the store of a removed voter stays recorded until its instances are trimmed */
+	new_id,                       /* 10: a rebuilt store takes part only under a new id */
+	confirm_read, read_recovered, /* 12: a majority confirms the leader for a read, which includes what phase 1 has found */
+	delay,                        /* 13: nothing is proposed more than alpha instances ahead */
+	settlement,                   /* 13: the old voters stay until a majority of the new voters has checkpoints */
+	/* 13: a proposal or read needs a majority of the voters of its instance, also after a change or rebuild */
+	new_majority, third_majority, read_new_majority,
+	/* 14: an acceptor with a damaged log refuses all ballots that it may have promised before */
+	bound,
+	/* 14: it sends no promise until it has heard a leader with a higher ballot, made a read, and saved that in a checkpoint */
+	no_promise, hear_leader, checkpoint_read,
 
 	/* Assumptions. */
 	voters_know_store, proposers_know_store,
