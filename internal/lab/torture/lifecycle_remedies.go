@@ -44,6 +44,7 @@ var remedies = []remedy{
 	{name: "rebuild in a new folder", words: moveAside, apply: (*lifecycle).rebuildAside},
 	{name: "rebuild", words: regexp.MustCompile(`repair (rebuild|cut-tail)|rebuild (the store|its store|it\b)`), apply: (*lifecycle).rebuild},
 	{name: "join again", words: regexp.MustCompile(`--join|member remove|empty (the )?folder`), apply: (*lifecycle).joinAgain},
+	{name: "keep the second cluster", words: regexp.MustCompile(`belongs to another cluster.*Wiped stores`), apply: (*lifecycle).rebuildAside},
 	{name: "new cluster", words: regexp.MustCompile(`new-cluster|Wiped stores`), apply: (*lifecycle).beginAnew},
 }
 
