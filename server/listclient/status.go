@@ -10,7 +10,7 @@ import (
 	"paxos/protocol"
 )
 
-// Status is the status of a server. docs/reference/http-api.md describes each field.
+// Status is the status of a server. docs/openapi.yaml describes its fields.
 type Status struct {
 	ID            protocol.NodeID   `json:"id"`
 	Address       string            `json:"address"`

@@ -14,7 +14,7 @@ var (
 	// indexed matches a row of the index: a page's path below docs, and its question.
 	indexed = regexp.MustCompile(`(?m)^\| \[[^\]]+\]\(([^)]+\.md)\) \| ([^?\n]*\?)`)
 	// linkedPage matches a link to a page, and its path.
-	linkedPage = regexp.MustCompile(`\]\(([^)]+\.md)\)`)
+	linkedPage = regexp.MustCompile(`\]\(([^)]+\.md)[#)]`)
 )
 
 // read returns the text of a file, whose name is relative to the root of the source.

@@ -177,7 +177,7 @@ func ParseRanges(text string) (numbers []int, err error) {
 type Result struct {
 	Seed      uint64
 	Shape     string   // for a combination of features: ShapeRoles, ShapeServers or ShapeImages
-	Features  []string // beyond those of these three shapes, as in docs/internals/simulator.md
+	Features  []string // beyond those of these three shapes, as in features.go
 	Acceptors int
 	Clients   int
 	Steps     int // events with faults
