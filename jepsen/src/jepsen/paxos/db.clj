@@ -61,8 +61,8 @@
                                             {})))))
        (finally (net/heal! (:net test) test))))
 
-;; Jepsen does not save its :db with the results, so the token stays out of them.
-(defrecord Servers [admin-token]
+;; Jepsen logs the whole test, and would print the fields of a record. Those of a type, and so the token, stay out of the log.
+(deftype Servers [admin-token]
   db/DB
   (setup! [this test node]
     (verify-node! test node)
