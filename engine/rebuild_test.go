@@ -215,6 +215,7 @@ func TestOnlyTheNodeAtAMembersAddressIsRebuilt(t *testing.T) {
 
 		must(t, nodes[0].RemoveMember(patient(t), 3))
 		n.wantNotRebuilt("has no member at")
+		n.wantNotRebuilt("correct the cluster file") // a node without a store cannot tell its cluster from another one
 	})
 }
 

@@ -222,8 +222,9 @@ func (r *Rescue) CheckMember(s *Source) error {
 	voters := slices.DeleteFunc(slices.Clone(s.Members), func(x node.Member) bool { return !x.Voter })
 	elsewhere := func(x node.Member) bool { return x.ID == r.old.ID && x.Address != r.options.Self }
 	switch {
-	case self.ID == 0: // a removal is an operator's decision
-		return Refuse("the cluster has no member at %s: add it first (AddMember; paxos member add)", r.options.Self)
+	case self.ID == 0: // a removal is an operator's decision; without a store, the source may also be of another cluster
+		return Refuse("the cluster of %s has no member at %s: if that is another cluster, correct the cluster file (Options.Peers); "+
+			"otherwise add this node first (AddMember; paxos member add)", s.Address, r.options.Self)
 	case slices.ContainsFunc(s.Members, elsewhere):
 		return Refuse("the store is that of member %s, which has another address: name the right folder", r.old.ID)
 	case (self.Kind == protocol.KindWitness) != r.options.Witness:
