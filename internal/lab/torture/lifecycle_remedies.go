@@ -44,7 +44,7 @@ var remedies = []remedy{
 	{name: "rebuild in a new folder", words: moveAside, apply: (*lifecycle).rebuildAside},
 	{name: "rebuild", words: regexp.MustCompile(`repair (rebuild|cut-tail)|rebuild (the store|its store|it\b)`), apply: (*lifecycle).rebuild},
 	{name: "join again", words: regexp.MustCompile(`--join|member remove|empty (the )?folder`), apply: (*lifecycle).joinAgain},
-	{name: "keep the second cluster", words: regexp.MustCompile(`belongs to another cluster.*Wiped stores`), apply: (*lifecycle).rebuildAside},
+	{name: "keep the second cluster", words: regexp.MustCompile(`belongs to another cluster.*Wiped stores`), apply: (*lifecycle).joinRival},
 	{name: "new cluster", words: regexp.MustCompile(`new-cluster|Wiped stores`), apply: (*lifecycle).beginAnew},
 }
 
@@ -183,6 +183,14 @@ func (l *lifecycle) rebuildAside(ctx context.Context, r *rand.Rand, c condition,
 		return errImpossible
 	}
 	return errors.Join(l.setAside(h), l.rebuild(ctx, r, c, h))
+}
+
+// joinRival gives up a store of the first cluster. Only a round that may have founded a second one explains that advice.
+func (l *lifecycle) joinRival(ctx context.Context, r *rand.Rand, c condition, h *host) error {
+	if !l.round.rival {
+		return errImpossible
+	}
+	return l.rebuildAside(ctx, r, c, h)
 }
 
 func (l *lifecycle) joinAgain(ctx context.Context, r *rand.Rand, c condition, h *host) error {
