@@ -223,8 +223,8 @@ func (r *Rescue) CheckMember(s *Source) error {
 	elsewhere := func(x node.Member) bool { return x.ID == r.old.ID && x.Address != r.options.Self }
 	switch {
 	case self.ID == 0: // a removal is an operator's decision; without a store, the source may also be of another cluster
-		return Refuse("the cluster of %s has no member at %s: if that is another cluster, correct the cluster file (Options.Peers); "+
-			"otherwise add this node first (AddMember; paxos member add)", s.Address, r.options.Self)
+		return Refuse("the cluster of %s has no member at %s: add it first (AddMember; paxos member add); "+
+			"if that is the wrong cluster, correct the cluster file (Options.Peers) instead", s.Address, r.options.Self)
 	case slices.ContainsFunc(s.Members, elsewhere):
 		return Refuse("the store is that of member %s, which has another address: name the right folder", r.old.ID)
 	case (self.Kind == protocol.KindWitness) != r.options.Witness:
