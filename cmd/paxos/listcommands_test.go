@@ -104,10 +104,12 @@ func TestTheLeadershipIsHandedOver(t *testing.T) {
 	ok(t, err)
 	for n := range 3 {
 		to := (leader+n)%3 + 1
-		s.says(fmt.Sprintf("server %d leads\n", to), "leader", "transfer", s.File(), "--to", fmt.Sprint(to))
+		if got := s.transfer("--to", fmt.Sprint(to)); got != fmt.Sprintf("server %d leads\n", to) {
+			t.Errorf("--to %d printed %q", to, got)
+		}
 		s.paxos("append", s.File(), "1")
 	}
-	if got := s.paxos("leader", "transfer", s.File()); !strings.HasSuffix(got, " leads\n") {
+	if got := s.transfer(); !strings.HasSuffix(got, " leads\n") {
 		t.Errorf("printed %q", got)
 	}
 }

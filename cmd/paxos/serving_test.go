@@ -70,7 +70,7 @@ func (s serving) led() {
 // timeout is longer than the default, because the machine may be busy.
 func (s serving) paxos(args ...string) string {
 	s.t.Helper()
-	if behind := map[string]int{"append": 1, "list": 1, "leader": 2, "member": 2}[args[0]]; behind > 0 && !slices.Contains(args, "--timeout") {
+	if behind := map[string]int{"append": 1, "list": 1, "member": 2}[args[0]]; behind > 0 && !slices.Contains(args, "--timeout") {
 		args = slices.Insert(slices.Clone(args), behind, "--timeout", "180")
 	}
 	return given(s.t, "", args...)
@@ -81,6 +81,23 @@ func (s serving) says(want string, args ...string) {
 	s.t.Helper()
 	if got := s.paxos(args...); got != want {
 		s.t.Errorf("paxos %s printed %.1000q, want %.1000q", strings.Join(args, " "), got, want)
+	}
+}
+
+// transfer runs 'leader transfer', which must succeed, and returns its stdout. If a disk stalls, the successor
+// may lose the election, and the command may report an unknown outcome. Only that error is tried again.
+func (s serving) transfer(flags ...string) string {
+	s.t.Helper()
+	const attempts = 5
+	for attempt := 1; ; attempt++ {
+		code, stdout, stderr := call(s.t, "", append([]string{"leader", "transfer", s.File(), "--timeout", "180"}, flags...)...)
+		if code == cli.ExitOK {
+			return stdout
+		}
+		if attempt == attempts || !strings.Contains(stderr, "the leader changed more than once") {
+			s.t.Fatalf("leader transfer %v, attempt %d: exit code %d: %s", flags, attempt, code, stderr)
+		}
+		s.t.Logf("attempt %d: %s", attempt, stderr)
 	}
 }
 

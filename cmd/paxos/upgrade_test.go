@@ -146,7 +146,7 @@ func TestARollingUpgradeFromTheLatestReleaseAndBackLosesNothing(t *testing.T) {
 	first := 0
 	leadAndTrim := func(server int) {
 		t.Helper()
-		s.paxos("leader", "transfer", s.File(), "--to", fmt.Sprint(server))
+		s.transfer("--to", fmt.Sprint(server))
 		load.flows()
 		first += 100
 		s.paxos("trim", s.File(), "--before", fmt.Sprint(first), "--yes", "--timeout", "180")
