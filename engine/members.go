@@ -275,6 +275,7 @@ func (e *Engine) ReplaceMember(ctx context.Context, id NodeID, address string) e
 // current leader. It returns when this node knows that the new leader leads.
 //
 // The leader stays until the successor's machine has caught up. If the successor does not answer for 2 s, the error is ErrConflict.
+// The successor can still lose the election, as when a disk stalls. After ErrUnknown, check who leads.
 func (e *Engine) Transfer(ctx context.Context, to NodeID) error {
 	if err := e.readyToChange(ctx); err != nil {
 		return err

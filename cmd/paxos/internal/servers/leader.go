@@ -30,7 +30,8 @@ func newLeaderTransfer() *cobra.Command {
 		Long: `Transfer the leadership to another server, and print its id.
 
 The leader stays until the other server has caught up. A server that does not answer for
-2 s is refused.
+2 s is refused. The other server can still lose the election, as when a disk stalls. If the
+command then reports an unknown outcome, 'paxos status' shows who leads.
 
 Pending appends complete normally. A server that is stopped with SIGTERM transfers the
 leadership by itself.`,
