@@ -82,7 +82,9 @@ func (p *programProcess) check() error {
 // stop asks the program to stop, and returns its exit code.
 func (p *programProcess) stop() int {
 	p.t.Helper()
-	ok(p.t, p.cmd.Process.Signal(syscall.SIGTERM))
+	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+		p.t.Fatalf("%s: %v; exit code %d: %s", p.cmd, err, p.wait(), p.stderr())
+	}
 	return p.wait()
 }
 
