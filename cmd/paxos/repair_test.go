@@ -112,7 +112,8 @@ func TestALostStoreIsRebuiltFromThePeersOrABackup(t *testing.T) {
 func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	needs.LongRun(t)
 	s := serve(t, servers.Options{})
-	s.Process(2).Kill() // so that server 1 votes for everything that is acknowledged
+	// Servers 1 and 2 vote for all values. Without any vote, server 2 would exit when it meets the new cluster.
+	s.Process(3).Kill()
 	s.led()
 	s.appendAll(1, 60)
 	s.has(1, 60)
@@ -134,7 +135,10 @@ func TestAfterTheLossOfAMajorityANewClusterBeginsWithWhatIsLeft(t *testing.T) {
 	if id, err := storage.ReadIdentity(one); err != nil || id != old {
 		t.Fatalf("the repair was not confirmed, but the store is that of %s: %v", id, err)
 	}
-	if code, stdout, stderr := typing(t, "second\n", begin...); code != cli.ExitOK || !strings.Contains(stdout, "votes of instances") {
+	code, stdout, stderr := typing(t, "second\n", begin...)
+	// The last values are only votes, unless server 1 had the time to record their decisions.
+	hasVotes := !strings.Contains(stdout, "votes above the list: 0,")
+	if code != cli.ExitOK || strings.Contains(stdout, "apply the votes of instances") != hasVotes {
 		t.Fatalf("confirmed: exit code %d, %s%s", code, stdout, stderr)
 	}
 	mustNotVote(t, one, old)

@@ -98,6 +98,10 @@ func TestANewClusterHasTheListAndTheVotesAboveItWithoutAGap(t *testing.T) {
 			if got := strings.Join(p.Lost, "\n"); c.lost == "" && got != "" || !strings.Contains(got, c.lost) {
 				t.Errorf("lost: %q, want %q", got, c.lost)
 			}
+			step := fmt.Sprintf("apply the votes of instances 13 to %s", c.applied)
+			if text := p.text(); strings.Contains(text, step) != (c.applied > 12) {
+				t.Errorf("the plan does not say which votes it applies: %s", text)
+			}
 		})
 	}
 }
