@@ -107,7 +107,8 @@ func runOwnTests(t *testing.T, tools kit) {
 		t.Run(command[0], func(t *testing.T) {
 			needs.Interpreter(t, command[0])
 			w := newWorld(t, tools, scenario{servers: 1}, languages[0])
-			ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
+			// The limit is for a hang. Beside all scenarios on a busy machine, such a suite takes minutes.
+			ctx, cancel := context.WithTimeout(t.Context(), 10*patience)
 			defer cancel()
 			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 			cmd.Env = w.environment()
