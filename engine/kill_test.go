@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // childVariable makes the test program run the cluster that the
@@ -85,7 +87,7 @@ func TestAKilledClusterHasWhatItAcknowledgedAndEachCommandOnce(t *testing.T) {
 // how many commands the child began with, and how many it acknowledged.
 func runChild(t *testing.T, args []string, enough int) (have, acked uint64) {
 	t.Helper()
-	cmd := exec.CommandContext(patient(t), os.Args[0], args...)
+	cmd := ensure.Tied(t, exec.CommandContext(patient(t), os.Args[0], args...))
 	cmd.Env = append(os.Environ(), childVariable+"=1")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()

@@ -119,7 +119,7 @@ func (p *workspace) script(name, lines string) string {
 func (p *workspace) command(name string, args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(p.t.Context(), commandTimeout)
 	p.t.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, name, args...)
+	cmd := ensure.Tied(p.t, exec.CommandContext(ctx, name, args...))
 	cmd.Dir, cmd.Env = p.dir, slices.Clone(p.env)
 	cmd.WaitDelay = 10 * time.Second
 	return cmd

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/internal/base/stats"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/node"
 )
 
@@ -77,7 +78,7 @@ func BenchmarkALoadedNodeWhileItIsInspected(b *testing.B) {
 	for range 16 {
 		loadCounted(b, s, &appended)
 	}
-	child := exec.Command(os.Args[0])
+	child := ensure.Tied(b, exec.Command(os.Args[0]))
 	child.Env = append(os.Environ(), loopEnv+"="+dir)
 	verified := new(lineCount)
 	child.Stdout, child.Stderr = verified, os.Stderr

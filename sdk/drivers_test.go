@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -87,7 +88,7 @@ func startNode(way string) func(*testing.T, string) driver {
 func startProgram(t *testing.T, env []string, program string, args ...string) driver {
 	needs.Interpreter(t, program)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := ensure.Tied(t, exec.CommandContext(ctx, program, args...))
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Stderr = t.Output()
 	in, err := cmd.StdinPipe()

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -43,7 +44,7 @@ func (h host) start(w *world) string {
 	must(w, err)
 	defer socket.Close()
 
-	cmd := exec.CommandContext(w.Context(), command[0], command[1:]...)
+	cmd := ensure.Tied(w, exec.CommandContext(w.Context(), command[0], command[1:]...))
 	cmd.Env = append(w.environment(), "PYTHONPATH=python:testdata", "PYTHONDONTWRITEBYTECODE=1")
 	cmd.ExtraFiles = []*os.File{socket}
 	cmd.Stderr = w.Output()

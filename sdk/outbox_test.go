@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -81,7 +82,7 @@ func (o *outbox) hold(response *http.Response) error {
 func (o *outbox) python(args ...string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(o.Context(), patience)
 	o.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, "python3", args...)
+	cmd := ensure.Tied(o, exec.CommandContext(ctx, "python3", args...))
 	// Without a cache, compiling at each start would take most of the test's time.
 	cmd.Env = append(o.environment(), "PYTHONPATH=python", "PYTHONDONTWRITEBYTECODE=", "PYTHONPYCACHEPREFIX="+filepath.Dir(o.file))
 	return cmd

@@ -18,6 +18,7 @@ import (
 
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/chromium"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -110,7 +111,7 @@ func runOwnTests(t *testing.T, tools kit) {
 			// The limit is for a hang. Beside all scenarios on a busy machine, such a suite takes minutes.
 			ctx, cancel := context.WithTimeout(t.Context(), 10*patience)
 			defer cancel()
-			cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+			cmd := ensure.Tied(t, exec.CommandContext(ctx, command[0], command[1:]...))
 			cmd.Env = w.environment()
 			if out, err := cmd.CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -121,7 +121,7 @@ func (image *containerImage) start(t *testing.T, within []string, mounts []conta
 	writeFile(t, filepath.Join(bundle, "config.json"), string(config))
 	c := &runningContainer{id: "paxos-" + rand.Text(), state: filepath.Join(bundle, "state"), within: within}
 	c.programProcess = commandTo(t, bundle, os.DevNull, c.runc("run", "--pid-file", "pid", c.id)...)
-	t.Cleanup(func() { _ = exec.Command("runc", "--root", c.state, "delete", "--force", c.id).Run() }) // it may have ended
+	ensure.AtEnd(t, "runc", "--root", c.state, "delete", "--force", c.id) // a container leaves the process group of runc
 	c.until("the container", func() bool { _, err := os.Stat(filepath.Join(bundle, "pid")); return err == nil })
 	return c
 }

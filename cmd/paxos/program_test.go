@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // programProcess is a process of the program that a test has started itself.
@@ -49,7 +50,7 @@ func commandTo(t *testing.T, dir, out string, line ...string) *programProcess {
 	log, err := os.CreateTemp(dir, "*.stderr")
 	ok(t, err)
 	defer log.Close()
-	p := &programProcess{t: t, cmd: exec.Command(line[0], line[1:]...), log: log.Name(), ended: make(chan struct{})}
+	p := &programProcess{t: t, cmd: ensure.Tied(t, exec.Command(line[0], line[1:]...)), log: log.Name(), ended: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr, p.cmd.Env = dir, stdout, log, append(os.Environ(), "TMPDIR="+dir)
 	ok(t, p.cmd.Start())
 	go func() {

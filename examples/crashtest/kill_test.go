@@ -137,10 +137,20 @@ func (c *cluster) start(id int, flags ...string) {
 	cmd.Env = []string{"PAXOS_LOG_LEVEL=error"} // and none of your shell's settings
 	cmd.Stderr = c.t.Output()
 	c.must(cmd.Start())
+
+	// A test that times out or panics runs no cleanup. But its end closes the watcher's stdin, and so kills the server.
+	watcher := exec.Command("sh", "-c", `read _; kill -9 "$0"`, fmt.Sprint(cmd.Process.Pid))
+	_, err := watcher.StdinPipe()
+	c.must(err)
+	c.must(watcher.Start())
+
 	exited := make(chan struct{})
 	go func() {
 		defer close(exited)
-		if cmd.Wait(); cmd.ProcessState.Exited() { // and was not killed
+		cmd.Wait()
+		watcher.Process.Kill() // another process may get the server's id
+		watcher.Wait()
+		if cmd.ProcessState.Exited() { // and was not killed
 			c.fail(fmt.Errorf("server %d has exited with code %d", id, cmd.ProcessState.ExitCode()))
 		}
 	}()

@@ -76,7 +76,7 @@ func testInNewModule(t *testing.T, source string) ([]byte, error) {
 	ensure.NoError(t, os.WriteFile(filepath.Join(dir, "go.sum"), sums, 0o644))
 	ensure.NoError(t, os.WriteFile(filepath.Join(dir, "crash_test.go"), []byte(source), 0o644))
 	goTool := func(args ...string) ([]byte, error) {
-		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd := ensure.Tied(t, exec.CommandContext(t.Context(), "go", args...))
 		cmd.Dir = dir
 		return cmd.CombinedOutput()
 	}

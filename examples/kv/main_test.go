@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/lab/testutil/size"
 )
 
@@ -43,7 +44,7 @@ func example(t *testing.T, address string, peers ...string) *exec.Cmd {
 	if len(peers) == 0 {
 		peers = []string{address}
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "--listen", address, "--peers", strings.Join(peers, ","), "--dir", filepath.Join(t.TempDir(), "kv"), "--init")
+	cmd := ensure.Tied(t, exec.CommandContext(t.Context(), os.Args[0], "--listen", address, "--peers", strings.Join(peers, ","), "--dir", filepath.Join(t.TempDir(), "kv"), "--init"))
 	cmd.Env = append(os.Environ(), "KV_EXAMPLE=1")
 	return cmd
 }

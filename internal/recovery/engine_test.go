@@ -19,6 +19,7 @@ import (
 
 	"paxos/engine"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/storage"
 )
 
@@ -115,7 +116,7 @@ func killedCluster(t *testing.T, snapshot, checkpoint, enough int) (dirs [2]stri
 	peers, err := servers.FreeAddresses(3)
 	must(t, err)
 	dir := t.TempDir()
-	cmd := exec.CommandContext(patient(t), os.Args[0], append([]string{dir, fmt.Sprint(snapshot), fmt.Sprint(checkpoint)}, peers...)...)
+	cmd := ensure.Tied(t, exec.CommandContext(patient(t), os.Args[0], append([]string{dir, fmt.Sprint(snapshot), fmt.Sprint(checkpoint)}, peers...)...))
 	cmd.Env = append(os.Environ(), childVariable+"=1")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()

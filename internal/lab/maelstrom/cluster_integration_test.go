@@ -18,6 +18,7 @@ import (
 
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/history/judge"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 // Use these flags for a longer test:
@@ -48,7 +49,7 @@ func ownProcess(dir string) func(string) (*testNode, error) {
 			return nil, err
 		}
 		defer log.Close()
-		cmd := exec.Command(os.Args[0])
+		cmd := ensure.Tied(t, exec.Command(os.Args[0]))
 		cmd.Stderr, cmd.Env = log, append(os.Environ(), beNode+"="+dir)
 		in, err := cmd.StdinPipe()
 		if err != nil {

@@ -155,7 +155,7 @@ func requireThisSource(t *testing.T, dir string) {
 		{"list", "-mod=mod", "-deps", "-test", "./..."}, // adds the requirements, which the runs cannot download
 		{"build", "-buildvcs=false", "./examples/..."},  // once, before the runs would each compile the same packages
 	} {
-		cmd := exec.CommandContext(t.Context(), "go", args...)
+		cmd := ensure.Tied(t, exec.CommandContext(t.Context(), "go", args...))
 		cmd.Dir = dir
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v\n%s", cmd, err, out)

@@ -18,6 +18,7 @@ import (
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/fault"
 	"paxos/internal/lab/history"
+	"paxos/internal/lab/testutil/ensure"
 )
 
 func TestClustersSurvivePowerCuts(t *testing.T) {
@@ -122,8 +123,7 @@ func TestASignalLeavesNoLoopDevice(t *testing.T) {
 	needPower(t)
 	for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
 		o := runOf(t, Append)
-		cmd := exec.CommandContext(t.Context(), o.Binary, "torture", "--nemesis", power, "--nemesis-interval", "10ms", "--dir", o.Dir)
-		cmd.SysProcAttr = ownGroup()
+		cmd := ensure.Tied(t, exec.CommandContext(t.Context(), o.Binary, "torture", "--nemesis", power, "--nemesis-interval", "10ms", "--dir", o.Dir))
 		ok(t, cmd.Start())
 		awaitLoops(t, o.Dir, o.Nodes)
 		hasLog := func(context.Context) error {
@@ -133,7 +133,7 @@ func TestASignalLeavesNoLoopDevice(t *testing.T) {
 			return nil
 		}
 		ok(t, retry(t.Context(), hasLog))
-		ok(t, syscall.Kill(-cmd.Process.Pid, signal)) // to its group, as from a terminal
+		ok(t, syscall.Kill(-cmd.SysProcAttr.Pgid, signal)) // to its group, as from a terminal
 		if cmd.Wait() == nil {
 			t.Errorf("%s: exit code 0", signal)
 		}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/transport"
 	"paxos/protocol"
 )
@@ -57,7 +58,7 @@ func echoes(b *testing.B, count int) *server {
 	peers := make(map[protocol.NodeID]string)
 	for i := range count {
 		id := protocol.NodeID(2 + i)
-		command := exec.Command(os.Args[0])
+		command := ensure.Tied(b, exec.Command(os.Args[0]))
 		command.Env = append(os.Environ(), echoAt+"="+s.address, fmt.Sprintf("%s=%d", echoID, id))
 		command.Stderr = os.Stderr
 		in, _ := command.StdinPipe()

@@ -41,7 +41,7 @@ http {
     SITE
 }`)
 	ensure.NoError(t, os.WriteFile(filepath.Join(dir, "conf"), []byte(conf), 0o600))
-	nginx := exec.Command("nginx", "-e", "stderr", "-c", filepath.Join(dir, "conf"))
+	nginx := ensure.Tied(t, exec.Command("nginx", "-e", "stderr", "-c", filepath.Join(dir, "conf")))
 	nginx.Stderr = t.Output()
 	ensure.NoError(t, nginx.Start())
 	t.Cleanup(func() { _, _ = nginx.Process.Kill(), nginx.Wait() })
