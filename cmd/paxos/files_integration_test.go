@@ -25,7 +25,7 @@ func TestIdleConnectionsDoNotUseUpTheFilesOfTheStore(t *testing.T) {
 	file := localFile(t, dir)
 	p := programWithin(t, []string{"bash", "-c", `ulimit -n 256; exec "$@"`, "bash"}, dir, os.DevNull, "start-servers", file, "--data-dir", "data", "--reserve", "0")
 	p.until("the servers", func() bool { return strings.Contains(p.stderr(), "ready: ") })
-	all, err := config.LoadServers(file, 1)
+	all, err := config.LoadServers(nil, file, 1)
 	ok(t, err)
 	var lines strings.Builder
 	for i := range 1500 / size.Stride(2) { // enough for several log segments and checkpoints, or two at the small size

@@ -35,7 +35,7 @@ type attacker struct {
 // attack starts an attacker that runs until the test ends.
 func (r roleCluster) attack() {
 	r.t.Helper()
-	conf, err := config.Load(r.ConfigPath())
+	conf, err := config.Load(nil, r.ConfigPath())
 	ok(r.t, err)
 	tr, err := multicast.Open(multicast.Options{Groups: conf.Groups, Interface: "lo", Join: []protocol.Group{
 		protocol.GroupClients, protocol.GroupProposers, protocol.GroupAcceptors, protocol.GroupLearners,

@@ -26,6 +26,7 @@ import (
 	"paxos/internal/lab/sim"
 	"paxos/internal/lab/torture"
 	"paxos/internal/server"
+	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 )
 
@@ -33,13 +34,15 @@ func main() { production().main() }
 
 // app has what the commands get from their caller.
 type app struct {
+	// platform has the network in which commands reach servers.
+	platform platform.Platform
 	// lowerPriority makes the process give way to a running node. The effect lasts until the process exits.
 	lowerPriority func()
 	// wrapEngine is nil, except in the tests which show that the checks of a history detect a faulty engine.
 	wrapEngine func(server.Engine) server.Engine
 }
 
-func production() app { return app{lowerPriority: inspect.GiveWay} }
+func production() app { return app{platform: platform.OS{}, lowerPriority: inspect.GiveWay} }
 
 // main runs the program as the whole process, and exits.
 func (a app) main() {
@@ -62,8 +65,7 @@ func releaseSignals(ctx context.Context, release func()) {
 	context.AfterFunc(ctx, func() { time.AfterFunc(repeatedWithin, release) })
 }
 
-// run runs the program and returns its exit code. Answers to questions come from in. A file
-// named "-" is the standard input of the process, which has only one reader (package input).
+// run runs the program and returns its exit code. Answers to questions, and the file "-", come from in.
 func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
 	system.KeepRelativePaths()
 	root := a.newRoot()
@@ -71,7 +73,7 @@ func (a app) run(ctx context.Context, args []string, in io.Reader, out, errOut i
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errOut)
-	cmd, err := root.ExecuteContextC(ctx)
+	cmd, err := root.ExecuteContextC(cli.Surround(ctx, a.platform, in))
 	defer cli.FinishStderr(cmd)
 	if err == nil {
 		return cli.ExitOK

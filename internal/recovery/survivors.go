@@ -226,11 +226,11 @@ func (s *Survivors) Close() error {
 }
 
 // Listens reports whether a process accepts TCP connections at an address.
-func Listens(address string) bool {
-	platform.AwaitName(context.Background(), address)
+func Listens(p platform.Platform, address string) bool {
+	p.AwaitName(context.Background(), address)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	c, err := platform.DialContext(ctx, "tcp", address)
+	c, err := p.Dial(ctx, address, address)
 	if err == nil {
 		c.Close()
 	}

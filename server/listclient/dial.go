@@ -52,9 +52,8 @@ type dialer struct {
 func newDialer(lifetime context.Context, cfg Config, slow *stretch) *dialer {
 	d := &dialer{connect: cfg.Dial, timeout: func() time.Duration { return cfg.DialTimeout * slow.factor() }}
 	if cfg.Dial == nil { // otherwise, a name may mean something only to a proxy
-		network := platform.OfClient()
-		d.connect = network.DialOnce
-		d.resolver = platform.NewResolver(lifetime, network.LookupHost)
+		d.connect = new(net.Dialer).DialContext
+		d.resolver = platform.NewResolver(lifetime, platform.LookupHost)
 	}
 	return d
 }

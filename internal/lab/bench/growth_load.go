@@ -49,7 +49,7 @@ func (c roleCluster) open(ctx context.Context, o *GrowthOptions, sessions int) e
 	if err != nil {
 		return err
 	}
-	conf, err := config.Load(c.ConfigPath())
+	conf, err := config.Load(nil, c.ConfigPath())
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (c roleCluster) retain(ctx context.Context, policy listclient.Retention) er
 	if err != nil {
 		return err
 	}
-	conf, err := config.Load(c.ConfigPath())
+	conf, err := config.Load(nil, c.ConfigPath())
 	if err != nil {
 		return err
 	}

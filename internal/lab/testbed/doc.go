@@ -21,7 +21,7 @@
 //     Use a channel, a semaphore or system.DiskMutex.
 //   - A channel is in a global variable or pool. Give each node or client its own; if no
 //     holder ever waits, create it when the program starts.
-//   - A socket is real. Use [NetworkOf] in a test, and platform.Of in the product.
+//   - A socket is real. Use [NetworkOf] in a test, platform.Of in a node, and the platform that a command was given.
 //   - A loop sends commands to a single node, which takes no time. Sleep in it.
 //   - A timer has already expired when it is set, also by time.AfterFunc. That can crash the race detector, in
 //     maybeRunChan or with "ThreadSanitizer: CHECK failed". Set no timer for a time that has passed

@@ -134,15 +134,8 @@ func (n *Network) DialContext(ctx context.Context, _, to string) (net.Conn, erro
 	return n.Dial(ctx, to, to)
 }
 
-// DialOnce implements platform.Platform.
-func (n *Network) DialOnce(ctx context.Context, network, to string) (net.Conn, error) {
-	return n.DialContext(ctx, network, to)
-}
-
-// LookupHost implements platform.Platform. A name is its own address, because Dial takes names.
-func (n *Network) LookupHost(_ context.Context, host string) ([]string, error) {
-	return []string{host}, nil
-}
+// AwaitName implements platform.Platform. There is nothing to look up, because Dial takes names.
+func (n *Network) AwaitName(context.Context, string) {}
 
 // Misdirect gives a node a stale DNS entry: its dials of a name, "localhost:port", go to another
 // address. For "", they hang. Open connections stay. To renew the entry, pass the name as that address.

@@ -160,8 +160,11 @@ func (v *Volume) free() int64 {
 
 // used returns the size of the files in the folder.
 func (v *Volume) used() (bytes int64) {
-	_ = filepath.Walk(v.dir, func(_ string, info fs.FileInfo, err error) error {
-		if err == nil && !info.IsDir() { // a file that has vanished needs no space
+	_ = filepath.WalkDir(v.dir, func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return nil
+		}
+		if info, err := entry.Info(); err == nil { // a file that has vanished needs no space
 			bytes += system.DiskBytes(info)
 		}
 		return nil
@@ -212,6 +215,9 @@ func (v *Volume) Commit(transaction func() error) error {
 		return nil
 	})
 }
+
+// NeedsDatabaseSyncs implements platform.Platform. CutPower undoes no write of a database.
+func (v *Volume) NeedsDatabaseSyncs() bool { return false }
 
 // ScrubTurn implements platform.Platform. The nodes of a volume count as one process.
 func (v *Volume) ScrubTurn() chan struct{} { return v.scrubTurn }

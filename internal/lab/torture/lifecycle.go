@@ -7,6 +7,7 @@ import (
 	"io"
 	"log"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -15,16 +16,18 @@ import (
 	"time"
 
 	"paxos/internal/lab/local/process"
-	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
+	"paxos/server/listclient"
 )
 
-// Site has machines and a network in simulated time. It is the platform of the working folder, which must be empty.
+// Site has machines and a network in simulated time. Their folders are in the working folder, which must be empty.
 type Site interface {
 	process.Simulation
 	// AddMachine adds a machine whose volume is the folder name. Its process has
 	// that name too, listens at address, and dials the addresses that resolve returns.
 	AddMachine(name, address string, resolve func(string) string) Volume
+	// DialContext connects a client to a machine.
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 	// Partition cuts the links between some addresses and all others, and heals the rest. Clients are not affected.
 	Partition(addresses ...string)
 	// Afflict gives a machine a random ailment. A hang also ends with the machine's process.
@@ -169,7 +172,7 @@ func Lifecycle(ctx context.Context, site Site, seed uint64, transcript io.Writer
 
 // playFounding plays the first round, beside a consumer.
 func (l *lifecycle) playFounding(ctx context.Context, r *rand.Rand) error {
-	c, err := startConsumer(ctx, addressesOf(l.hosts))
+	c, err := startConsumer(ctx, l.site, addressesOf(l.hosts))
 	if err != nil {
 		return err
 	}
@@ -190,7 +193,7 @@ func drawEvents(r *rand.Rand, from []event, count int) (events []event) {
 
 func newLifecycle(site Site, r *rand.Rand, transcript io.Writer) (*lifecycle, error) {
 	set := process.NewSimulatedSet(site)
-	w := &world{fleet: &fleet{Set: set}, servers: new(serverWorkload)}
+	w := &world{fleet: &fleet{Set: set}, servers: &serverWorkload{goConfig: listclient.Config{Dial: site.DialContext}}}
 	w.schedule = newSchedule(w, nil, 0, r, nil)
 	l := &lifecycle{site: site, deployment: pick(r, deployments...)}
 	l.operator = &operator{
@@ -198,7 +201,7 @@ func newLifecycle(site Site, r *rand.Rand, transcript io.Writer) (*lifecycle, er
 		options:  new(Options),
 		dir:      "operator",
 		log:      log.New(transcript, "", log.Ltime|log.Lmicroseconds),
-		http:     &http.Client{Transport: &http.Transport{DialContext: platform.DialContext}},
+		http:     &http.Client{Transport: &http.Transport{DialContext: site.DialContext}},
 		own:      set,
 		front:    new(front),
 		name:     pick(r, "", "torture"),

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"paxos/internal/sys/platform"
 	"paxos/internal/sys/system"
 	"paxos/internal/sys/terminal"
 	"paxos/server/listclient"
@@ -29,8 +28,8 @@ type consumed struct {
 	err    error
 }
 
-func startConsumer(ctx context.Context, servers []string) (*consumer, error) {
-	client, err := listclient.New(listclient.Config{Servers: servers, Dial: platform.DialContext, GiveUp: time.Hour})
+func startConsumer(ctx context.Context, site Site, servers []string) (*consumer, error) {
+	client, err := listclient.New(listclient.Config{Servers: servers, Dial: site.DialContext, GiveUp: time.Hour})
 	if err != nil {
 		return nil, err
 	}

@@ -64,7 +64,7 @@ func newRoleWorkload(dir string, o *Options, network *servers.Network, r *histor
 		last.out = filepath.Join(last.spec.Store, "values")
 		last.spec.Args = append(last.spec.Args, "--out", last.out)
 	}
-	if w.config, err = config.Load(c.ConfigPath()); err != nil {
+	if w.config, err = config.Load(nil, c.ConfigPath()); err != nil {
 		c.Close()
 		return nil, err
 	}

@@ -55,8 +55,8 @@ func Default() Config {
 }
 
 // Load reads the config file at path.
-func Load(path string) (Config, error) {
-	f, err := input.Open(path)
+func Load(files *input.Files, path string) (Config, error) {
+	f, err := files.Open(path)
 	if err != nil {
 		return Config{}, fmt.Errorf("reading the configuration: %w", err)
 	}

@@ -224,7 +224,7 @@ func TestReadErrorsAreReported(t *testing.T) {
 	if _, err := Parse("test.conf", iotest.ErrReader(broken)); !errors.Is(err, broken) || !strings.Contains(err.Error(), "test.conf") {
 		t.Errorf("got %v", err)
 	}
-	if _, err := Load(filepath.Join(t.TempDir(), "missing.conf")); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "missing.conf") {
+	if _, err := Load(nil, filepath.Join(t.TempDir(), "missing.conf")); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "missing.conf") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -232,11 +232,11 @@ func TestReadErrorsAreReported(t *testing.T) {
 func TestLoadNamesItsPathInErrors(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "paxos.conf")
 	must(t, os.WriteFile(path, []byte(fourGroups), 0o600))
-	if c, err := Load(path); err != nil || c != usual() {
+	if c, err := Load(nil, path); err != nil || c != usual() {
 		t.Errorf("got %+v, %v", c, err)
 	}
 	must(t, os.WriteFile(path, []byte("x"), 0o600))
-	if _, err := Load(path); err == nil || !strings.HasPrefix(err.Error(), path+":1:") {
+	if _, err := Load(nil, path); err == nil || !strings.HasPrefix(err.Error(), path+":1:") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -246,7 +246,7 @@ func TestAKeyFileIsBesideTheConfiguration(t *testing.T) {
 	path := filepath.Join(dir, "paxos.conf")
 	for value, want := range map[string]string{"the.key": dir + "/the.key", "keys/../the.key": dir + "/the.key", "/etc/the.key": "/etc/the.key"} {
 		must(t, os.WriteFile(path, []byte(fourGroups+"key_file "+value), 0o600))
-		if c, err := Load(path); err != nil || c.KeyFile != want {
+		if c, err := Load(nil, path); err != nil || c.KeyFile != want {
 			t.Errorf("key_file %s: got %q, %v; want %s", value, c.KeyFile, err, want)
 		}
 	}

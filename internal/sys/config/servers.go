@@ -36,8 +36,8 @@ func (s Server) Address() string { return net.JoinHostPort(s.Host, strconv.Itoa(
 type Servers []Server
 
 // LoadServers reads the cluster file at path. port is the port of lines without one.
-func LoadServers(path string, port uint16) (Servers, error) {
-	f, err := input.Open(path)
+func LoadServers(files *input.Files, path string, port uint16) (Servers, error) {
+	f, err := files.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("reading the cluster file: %w", err)
 	}

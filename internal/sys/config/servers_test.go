@@ -73,7 +73,7 @@ func TestErrorsOfAClusterFileNameFileAndLineAndWhatToDo(t *testing.T) {
 	if servers, err := parseServers(strings.TrimSuffix(many, fmt.Sprintf("n%d\n", maxServers))); err != nil || len(servers) != maxServers {
 		t.Errorf("%d servers: %v", maxServers, err)
 	}
-	if _, err := LoadServers("/none/such", DefaultPort); err == nil || !strings.Contains(err.Error(), "/none/such") {
+	if _, err := LoadServers(nil, "/none/such", DefaultPort); err == nil || !strings.Contains(err.Error(), "/none/such") {
 		t.Errorf("error %v, want one that names the file", err)
 	}
 }
@@ -81,7 +81,7 @@ func TestErrorsOfAClusterFileNameFileAndLineAndWhatToDo(t *testing.T) {
 func TestAServerIsFoundByItsAddress(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "cluster")
 	must(t, os.WriteFile(path, []byte("n1\nn2:7000\n"), 0o644))
-	servers, err := LoadServers(path, DefaultPort)
+	servers, err := LoadServers(nil, path, DefaultPort)
 	must(t, err)
 	for address, want := range map[string]protocol.NodeID{"n1": 1, "n1:5000": 1, "N2:7000": 2} {
 		if s, err := servers.Find(address, DefaultPort); err != nil || s.ID != want {

@@ -1,6 +1,6 @@
 // Package input opens the files that users specify, and decodes their text.
 //
-// [Open] accepts "-" for standard input. [Text] converts text from editors, PowerShell
+// [Files.Open] accepts "-" for standard input. [Text] converts text from editors, PowerShell
 // and other systems to UTF-8: it accepts byte-order marks, UTF-16 with a mark, and all line endings.
 // It guesses no other encoding; [CheckUTF8] rejects a legacy code page where the encoding matters.
 //

@@ -12,36 +12,45 @@ import (
 // standard output. A file with this name can be specified as ./-
 const Stdin = "-"
 
-// standard is the standard input of the process. It allows only one reader.
-var standard = struct {
-	sync.Mutex
-	in    io.Reader
+// Files opens the files that the user of one command names. It allows only one reader of the command's
+// standard input. With a nil *Files, for names that no user has chosen, "-" is a file like any other.
+type Files struct {
+	mu    sync.Mutex
+	stdin io.Reader
 	taken bool
-	text  []byte // text that ReadText has read from in
-}{in: os.Stdin}
+	text  []byte // text that ReadText has read from stdin
+}
+
+// NewFiles returns the files of a command with this standard input.
+func NewFiles(stdin io.Reader) *Files { return &Files{stdin: stdin} }
 
 // Rewind makes the text that ReadText has read from standard
 // input available again, for processes that reload their files.
-func Rewind() {
-	standard.Lock()
-	defer standard.Unlock()
-	if standard.text != nil {
-		standard.in, standard.taken = bytes.NewReader(standard.text), false
+func (f *Files) Rewind() {
+	if f == nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.text != nil {
+		f.stdin, f.taken = bytes.NewReader(f.text), false
 	}
 }
 
+func (f *Files) isStdin(name string) bool { return f != nil && name == Stdin }
+
 // Open opens the named file for reading. "-" is standard input, which can be opened only once.
-func Open(name string) (io.ReadCloser, error) {
-	if name != Stdin {
+func (f *Files) Open(name string) (io.ReadCloser, error) {
+	if !f.isStdin(name) {
 		return os.Open(name)
 	}
-	standard.Lock()
-	defer standard.Unlock()
-	if standard.taken {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.taken {
 		return nil, fmt.Errorf("%s is read for something else already: name a file", Name(name))
 	}
-	standard.taken = true
-	return keptOpen{standard.in}, nil
+	f.taken = true
+	return keptOpen{f.stdin}, nil
 }
 
 // keptOpen is standard input, which Close leaves open.
@@ -58,20 +67,20 @@ func Name(name string) string {
 }
 
 // ReadText reads and decodes a file of at most limit bytes.
-func ReadText(name string, limit int) ([]byte, error) {
-	f, err := Open(name)
+func (f *Files) ReadText(name string, limit int) ([]byte, error) {
+	file, err := f.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	defer file.Close()
+	text, err := io.ReadAll(io.LimitReader(file, int64(limit)+1))
 	if err == nil && len(text) > limit {
 		err = fmt.Errorf("larger than %d bytes", limit)
 	}
-	if name == Stdin {
-		standard.Lock()
-		standard.text = text
-		standard.Unlock()
+	if f.isStdin(name) {
+		f.mu.Lock()
+		f.text = text
+		f.mu.Unlock()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", Name(name), err)

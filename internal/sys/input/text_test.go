@@ -131,19 +131,19 @@ func FuzzText(f *testing.F) {
 }
 
 func TestStandardInputIsOpenedOnce(t *testing.T) {
-	standard.in, standard.taken = strings.NewReader("text\xFF"), false
-	if text, err := ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
+	files := NewFiles(strings.NewReader("text\xFF"))
+	if text, err := files.ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
 		t.Errorf("read %q, %v", text, err)
 	}
-	if _, err := Open(Stdin); err == nil || !strings.Contains(err.Error(), "standard input is read for something else already") {
+	if _, err := files.Open(Stdin); err == nil || !strings.Contains(err.Error(), "standard input is read for something else already") {
 		t.Errorf("opened twice: %v", err)
 	}
-	Rewind()
-	if text, err := ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
+	files.Rewind()
+	if text, err := files.ReadText(Stdin, 10); err != nil || string(text) != "text\xFF" {
 		t.Errorf("read %q once more, %v", text, err)
 	}
-	standard.in, standard.taken = strings.NewReader("text"), false
-	if _, err := ReadText(Stdin, 3); err == nil || !strings.Contains(err.Error(), "standard input: larger than 3 bytes") {
+	files = NewFiles(strings.NewReader("text"))
+	if _, err := files.ReadText(Stdin, 3); err == nil || !strings.Contains(err.Error(), "standard input: larger than 3 bytes") {
 		t.Errorf("larger than it may be: %v", err)
 	}
 }

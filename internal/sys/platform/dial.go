@@ -15,9 +15,7 @@ const redialEvery = 500 * time.Millisecond
 const slowLookup = 6 * time.Second
 
 // resolver has the late answers for all dials of the process.
-var resolver = NewResolver(context.Background(), func(ctx context.Context, host string) ([]string, error) {
-	return OfClient().LookupHost(ctx, host)
-})
+var resolver = NewResolver(context.Background(), LookupHost)
 
 type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
@@ -29,17 +27,17 @@ func DialTCP(ctx context.Context, address string) (net.Conn, error) {
 	})
 }
 
-// AwaitName looks up the host of an address, for a caller that will dial it only once, with a short timeout.
-func AwaitName(ctx context.Context, address string) {
+// AwaitName implements Platform.
+func (OS) AwaitName(ctx context.Context, address string) {
 	ctx, cancel := context.WithTimeout(ctx, slowLookup)
 	defer cancel()
 	host, _, _ := net.SplitHostPort(address)
 	_, _ = resolver.Lookup(ctx, host) // the dial reports the errors
 }
 
-// DialContext is the method of a net.Dialer, for a client of TCP servers.
-func DialContext(ctx context.Context, _, address string) (net.Conn, error) {
-	return OfClient().Dial(ctx, address, address)
+// Dialer returns the method of a net.Dialer, for a client of the TCP servers on p.
+func Dialer(p Platform) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, _, address string) (net.Conn, error) { return p.Dial(ctx, address, address) }
 }
 
 // redial returns the first result of two calls of dial. One continues until ctx ends, because a

@@ -82,7 +82,7 @@ func TestAShortDialUsesTheAnswerOfAnEarlierLookup(t *testing.T) {
 		if first, second := dial("repeated:1", 3*time.Second), dial("repeated:1", 3*time.Second); !IsTimeout(first) || second != nil {
 			t.Errorf("the first dial: %v; the second: %v", first, second)
 		}
-		AwaitName(t.Context(), "once:1")
+		OS{}.AwaitName(t.Context(), "once:1")
 		if err := dial("once:1", time.Second); err != nil {
 			t.Errorf("after AwaitName: %v", err)
 		}

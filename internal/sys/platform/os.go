@@ -17,16 +17,6 @@ func (OS) Listen(address string) (net.Listener, error) { return net.Listen("tcp"
 // Dial implements Platform.
 func (OS) Dial(ctx context.Context, _, to string) (net.Conn, error) { return DialTCP(ctx, to) }
 
-// DialOnce implements Platform.
-func (OS) DialOnce(ctx context.Context, network, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, network, address)
-}
-
-// LookupHost implements Platform.
-func (OS) LookupHost(ctx context.Context, host string) ([]string, error) {
-	return net.DefaultResolver.LookupHost(ctx, host)
-}
-
 // ListenSocket implements Platform.
 func (OS) ListenSocket(path string) (net.Listener, error) {
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
@@ -72,6 +62,9 @@ func (OS) SyncDir(dir string) error {
 
 // Commit implements Platform.
 func (OS) Commit(transaction func() error) error { return transaction() }
+
+// NeedsDatabaseSyncs implements Platform.
+func (OS) NeedsDatabaseSyncs() bool { return true }
 
 var scrubTurn = make(chan struct{}, 1)
 

@@ -18,10 +18,8 @@ type Platform interface {
 	Listen(address string) (net.Listener, error)
 	// Dial connects the node that listens at from to a TCP address.
 	Dial(ctx context.Context, from, to string) (net.Conn, error)
-	// DialOnce is the method of a net.Dialer, for a client that chooses among addresses and tries again by itself.
-	DialOnce(ctx context.Context, network, address string) (net.Conn, error)
-	// LookupHost is a LookupFunc.
-	LookupHost(ctx context.Context, host string) ([]string, error)
+	// AwaitName looks up the host of an address, for a caller that will Dial it only once, with a short timeout.
+	AwaitName(ctx context.Context, address string)
 	// ListenSocket creates a Unix socket. Its file may be renamed, and stays after Close.
 	ListenSocket(path string) (net.Listener, error)
 	// DialSocket connects to a Unix socket.
@@ -35,6 +33,8 @@ type Platform interface {
 	SyncDir(dir string) error
 	// Commit runs a transaction of a database, which writes and syncs its file itself.
 	Commit(transaction func() error) error
+	// NeedsDatabaseSyncs reports whether a database must sync its file, to keep its writes through a power cut.
+	NeedsDatabaseSyncs() bool
 	// ScrubTurn returns the semaphore, with one place, that the scrubbers of a process share.
 	ScrubTurn() chan struct{}
 }
@@ -64,9 +64,6 @@ func Mount(dir string, p Platform) (unmount func()) {
 	mounts.Store(dir, p)
 	return func() { mounts.Delete(dir) }
 }
-
-// OfClient returns the platform of a client. A client has no store, so its working folder decides.
-func OfClient() Platform { return Of(".") }
 
 // Of returns the platform of a file or folder, which need not exist.
 func Of(path string) Platform {

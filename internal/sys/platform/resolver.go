@@ -18,6 +18,11 @@ const (
 // LookupFunc returns the IP addresses of a host, which the caller must not modify.
 type LookupFunc func(ctx context.Context, host string) ([]string, error)
 
+// LookupHost is the LookupFunc of the operating system.
+func LookupHost(ctx context.Context, host string) ([]string, error) {
+	return net.DefaultResolver.LookupHost(ctx, host)
+}
+
 // Resolver looks up host names for callers that cannot wait long, but try again.
 //
 // If the first of two name servers is silent, each lookup takes 5 s. An attempt to connect has less

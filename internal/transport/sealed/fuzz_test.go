@@ -18,7 +18,7 @@ func FuzzReadSecret(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		path := filepath.Join(t.TempDir(), "key")
 		must(t, os.WriteFile(path, text, 0o600))
-		secret, err := ReadSecret(path)
+		secret, err := ReadSecret(nil, path)
 		trimmed := bytes.TrimSpace(text)
 		if good := len(text) <= MaxSecret && len(trimmed) >= MinSecret; good != (err == nil) {
 			t.Fatalf("%q: %v", text, err)

@@ -41,8 +41,8 @@ type Secret []byte
 // ReadSecret reads a key file. The key is text of MinSecret to MaxSecret bytes;
 // leading and trailing white space is ignored. The path "-" means standard
 // input. Errors include the file name.
-func ReadSecret(path string) (Secret, error) {
-	f, err := input.Open(path)
+func ReadSecret(files *input.Files, path string) (Secret, error) {
+	f, err := files.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("reading the key: %w", err)
 	}

@@ -23,7 +23,7 @@ func TestAKeyIsTheTextOfAFileWithoutTheSpaceAroundIt(t *testing.T) {
 		"\n 0123456789 abcdef\r\n": "0123456789 abcdef",
 		long:                       long,
 	} {
-		if got, err := ReadSecret(keyFile(t, text)); err != nil || string(got) != want {
+		if got, err := ReadSecret(nil, keyFile(t, text)); err != nil || string(got) != want {
 			t.Errorf("%q is the key %q, %v", text, got, err)
 		}
 	}
@@ -35,12 +35,12 @@ func TestAKeyIsTheSameHoweverItsTextIsSaved(t *testing.T) {
 	for _, text := range []string{
 		"\uFEFF" + want + "\r\n", "\xFF\xFE" + wide(want+"\r\n"), "\xFE\xFF\x00" + strings.TrimSuffix(wide(want), "\x00"),
 	} {
-		if secret, err := ReadSecret(keyFile(t, text)); err != nil || string(secret) != want {
+		if secret, err := ReadSecret(nil, keyFile(t, text)); err != nil || string(secret) != want {
 			t.Errorf("%q: the key is %q, %v", text, secret, err)
 		}
 	}
 	for _, bytes := range []string{"\xFF\xFE3456789abcdef\x01\x02", "\x00\x00\xFE\xFF456789abcdef", "01234567\r9abcdefg", "gr\xFCn456789abcdef", "0\x0023456789abcdef"} {
-		if secret, err := ReadSecret(keyFile(t, bytes)); err != nil || string(secret) != bytes {
+		if secret, err := ReadSecret(nil, keyFile(t, bytes)); err != nil || string(secret) != bytes {
 			t.Errorf("%q: the key is %q, %v", bytes, secret, err)
 		}
 	}
@@ -61,7 +61,7 @@ func TestAKeyWithAMarkIsTextOnlyIfAllOfItIsValid(t *testing.T) {
 		"\xFE\xFF\xDC\x00" + digits:            unchanged,
 		"\xFF\xFE\x00\x00" + wide:              unchanged, // the mark of UTF-32
 	} {
-		if secret, err := ReadSecret(keyFile(t, file)); err != nil || string(secret) != cmp.Or(want, file) {
+		if secret, err := ReadSecret(nil, keyFile(t, file)); err != nil || string(secret) != cmp.Or(want, file) {
 			t.Errorf("%q: the key is %q, %v", file, secret, err)
 		}
 	}
@@ -75,14 +75,14 @@ func TestAKeyThatIsTooShortTooLongOrMissingIsRefused(t *testing.T) {
 		strings.Repeat("k", MaxSecret+1): "longer than 4096",
 	} {
 		path := keyFile(t, text)
-		if _, err := ReadSecret(path); err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), path) {
+		if _, err := ReadSecret(nil, path); err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), path) {
 			t.Errorf("a key of %d bytes: %v; want the file and %q", len(text), err, says)
 		}
 	}
-	if _, err := ReadSecret("/no/such.key"); err == nil || !strings.Contains(err.Error(), "/no/such.key") {
+	if _, err := ReadSecret(nil, "/no/such.key"); err == nil || !strings.Contains(err.Error(), "/no/such.key") {
 		t.Errorf("a missing file: %v", err)
 	}
-	if _, err := ReadSecret("/dev/zero"); err == nil {
+	if _, err := ReadSecret(nil, "/dev/zero"); err == nil {
 		t.Error("an endless file was read")
 	}
 }

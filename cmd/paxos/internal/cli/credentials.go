@@ -11,11 +11,11 @@ import (
 
 // ReadTokens reads a file with one bearer token per line. It returns them in
 // the form of server.Options.Token, without other white space, or "" if path is empty.
-func ReadTokens(flag, path string) (string, error) {
+func ReadTokens(files *input.Files, flag, path string) (string, error) {
 	if path == "" {
 		return "", nil
 	}
-	text, err := input.ReadText(path, MaxPEM)
+	text, err := files.ReadText(path, MaxPEM)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", flag, err)
 	}
@@ -39,11 +39,11 @@ func ReadTokens(flag, path string) (string, error) {
 const MaxPEM = 16 << 20
 
 // ReadCertificates reads the certificates in a file. It returns nil if path is empty.
-func ReadCertificates(flag, path string) (*x509.CertPool, error) {
+func ReadCertificates(files *input.Files, flag, path string) (*x509.CertPool, error) {
 	if path == "" {
 		return nil, nil
 	}
-	text, err := input.ReadText(path, MaxPEM)
+	text, err := files.ReadText(path, MaxPEM)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"paxos/internal/sys/httpx"
 	"paxos/internal/sys/logger"
+	"paxos/internal/sys/platform"
 )
 
 // Limits for clients.
@@ -38,8 +39,8 @@ type Exporter struct {
 }
 
 // ListenForMetrics binds an address returned by parseMetricsAddress.
-func ListenForMetrics(address string) (*Exporter, error) {
-	l, err := net.Listen("tcp", address)
+func ListenForMetrics(network platform.Platform, address string) (*Exporter, error) {
+	l, err := network.Listen(address)
 	if err != nil {
 		return nil, fmt.Errorf("%w%s", err, hint(err))
 	}

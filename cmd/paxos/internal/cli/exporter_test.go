@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/sys/platform"
 )
 
 var must = ensure.NoError
@@ -44,7 +45,7 @@ func TestWhatIsNoAddressIsRefused(t *testing.T) {
 // serve serves until the end of the test. It returns the log of the start, too.
 func serve(t *testing.T, address string, o ExporterOptions) (e *Exporter, log *bytes.Buffer) {
 	t.Helper()
-	e, err := ListenForMetrics(address)
+	e, err := ListenForMetrics(platform.OS{}, address)
 	must(t, err)
 	return e, e.serveIn(t, o)
 }
@@ -134,14 +135,14 @@ func TestAnAddressForOthersIsWarnedOf(t *testing.T) {
 
 func TestAnAddressThatIsTakenIsNamed(t *testing.T) {
 	e, _ := serve(t, "127.0.0.1:0", ExporterOptions{})
-	if _, err := ListenForMetrics(e.Address()); err == nil || !strings.Contains(err.Error(), e.Address()) || !strings.Contains(err.Error(), "another process listens there") {
+	if _, err := ListenForMetrics(platform.OS{}, e.Address()); err == nil || !strings.Contains(err.Error(), e.Address()) || !strings.Contains(err.Error(), "another process listens there") {
 		t.Errorf("%v", err)
 	}
-	if _, err := ListenForMetrics("192.0.2.1:9100"); err == nil || !strings.Contains(err.Error(), "not an address of this host") {
+	if _, err := ListenForMetrics(platform.OS{}, "192.0.2.1:9100"); err == nil || !strings.Contains(err.Error(), "not an address of this host") {
 		t.Errorf("%v", err)
 	}
 	e.Close()
-	again, err := ListenForMetrics(e.Address())
+	again, err := ListenForMetrics(platform.OS{}, e.Address())
 	if err != nil {
 		t.Fatalf("after it was closed: %v", err)
 	}
@@ -150,7 +151,7 @@ func TestAnAddressThatIsTakenIsNamed(t *testing.T) {
 
 // Connections that say nothing are dropped, so that they do not keep scrapes out.
 func TestSilentConnectionsAreDropped(t *testing.T) {
-	e, err := ListenForMetrics("127.0.0.1:0")
+	e, err := ListenForMetrics(platform.OS{}, "127.0.0.1:0")
 	must(t, err)
 	e.patience = 500 * time.Millisecond
 	e.serveIn(t, ExporterOptions{})

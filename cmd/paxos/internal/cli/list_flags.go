@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/platform"
 	"paxos/protocol"
 	"paxos/server/listclient"
 )
@@ -54,23 +55,24 @@ type ListServers struct {
 	Token    string
 	TLS      *tls.Config // nil: no TLS
 	Timeout  time.Duration
+	Platform platform.Platform
 }
 
 // Resolve interprets an argument that names list servers: a cluster file, or addresses
 // separated by commas. It reads the files that flags name. All its errors are usage errors.
-func (f *ListFlags) Resolve(name string) (ListServers, error) {
+func (f *ListFlags) Resolve(ctx context.Context, name string) (ListServers, error) {
 	// A word without a port stays a file, so that a mistyped name does not send the token to some host.
 	if _, err := os.Stat(name); err == nil || !beginsWithAddress.MatchString(name) {
-		return f.ResolveFile(name)
+		return f.ResolveFile(ctx, name)
 	}
-	return f.ResolveAddresses(name)
+	return f.ResolveAddresses(ctx, name)
 }
 
 // beginsWithAddress matches the start of a URL, or a host with a port.
 var beginsWithAddress = regexp.MustCompile(`^(https?://|[^/]+:\d)`)
 
 // ResolveAddresses is like Resolve, for addresses only. A URL with https implies --tls.
-func (f *ListFlags) ResolveAddresses(addresses string) (ListServers, error) {
+func (f *ListFlags) ResolveAddresses(ctx context.Context, addresses string) (ListServers, error) {
 	var all config.Servers
 	for address := range strings.SplitSeq(addresses, ",") {
 		server, secure, err := ParseEndpoint(strings.TrimSpace(address), f.Port)
@@ -80,7 +82,7 @@ func (f *ListFlags) ResolveAddresses(addresses string) (ListServers, error) {
 		f.tls = f.tls || secure
 		all = append(all, server)
 	}
-	return f.ResolveAll(all)
+	return f.ResolveAll(ctx, all)
 }
 
 // ParseEndpoint parses HOST, HOST:PORT or the URL of a server, and reports
@@ -100,22 +102,23 @@ func ParseEndpoint(text string, port uint16) (server config.Server, secure bool,
 }
 
 // ResolveFile is like Resolve, for a cluster file only.
-func (f *ListFlags) ResolveFile(file string) (s ListServers, err error) {
+func (f *ListFlags) ResolveFile(ctx context.Context, file string) (s ListServers, err error) {
 	if f.Port == 0 {
 		return s, Fail(ExitUsage, errors.New("--port 0: want 1 to 65535"))
 	}
-	all, err := config.LoadServers(file, f.Port)
+	all, err := config.LoadServers(FilesOf(ctx), file, f.Port)
 	if err != nil {
 		return s, Fail(ExitUsage, err)
 	}
-	return f.ResolveAll(all)
+	return f.ResolveAll(ctx, all)
 }
 
 // ResolveAll is like Resolve, for known servers.
-func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
+func (f *ListFlags) ResolveAll(ctx context.Context, all config.Servers) (s ListServers, err error) {
 	if s.Timeout, err = TimeoutOf(f.Timeout); err != nil {
 		return s, err
 	}
+	s.Platform = PlatformOf(ctx)
 	s.All, s.selected = all, all
 	if f.server < 0 || f.server > len(s.All) {
 		return s, Fail(ExitUsage, fmt.Errorf("--server %d: want a position among the listed servers 1 to %d", f.server, len(s.All)))
@@ -123,14 +126,14 @@ func (f *ListFlags) ResolveAll(all config.Servers) (s ListServers, err error) {
 	if f.server > 0 {
 		s.selected = s.All[f.server-1 : f.server]
 	}
-	tokens, err := ReadTokens("--token-file", f.tokenFile)
+	tokens, err := ReadTokens(FilesOf(ctx), "--token-file", f.tokenFile)
 	if err != nil {
 		return s, Fail(ExitUsage, err)
 	}
 	s.Token, _, _ = strings.Cut(tokens, "\n")
 	if f.tls || f.tlsCA != "" {
 		s.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
-		s.TLS.RootCAs, err = ReadCertificates("--tls-ca", f.tlsCA)
+		s.TLS.RootCAs, err = ReadCertificates(FilesOf(ctx), "--tls-ca", f.tlsCA)
 	} else if f.cmd != nil && f.cmd.Flags().Changed("tls-ca") { // the token would travel in the clear
 		err = errors.New("--tls-ca is empty: name a file, or omit the flag; an empty value does not turn TLS off")
 	}
@@ -160,16 +163,20 @@ func Seconds(n float64) time.Duration {
 
 // Client returns a client of the selected servers.
 func (s ListServers) Client() (*listclient.Client, error) {
-	c, err := listclient.New(listclient.Config{
+	cfg := listclient.Config{
 		Servers: s.selected.Addresses(), Token: s.Token, TLS: s.TLS,
 		GiveUp: s.Timeout, MaxValue: listclient.MaxValueBytes,
-	})
+	}
+	if s.Platform != (platform.OS{}) { // with a Dial, the client would not choose among the addresses of a name
+		cfg.Dial = platform.Dialer(s.Platform)
+	}
+	c, err := listclient.New(cfg)
 	return c, Fail(ExitUsage, err)
 }
 
 // Connect returns a client of the servers in a cluster file.
-func (f *ListFlags) Connect(file string) (*listclient.Client, error) {
-	s, err := f.Resolve(file)
+func (f *ListFlags) Connect(ctx context.Context, file string) (*listclient.Client, error) {
+	s, err := f.Resolve(ctx, file)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +186,7 @@ func (f *ListFlags) Connect(file string) (*listclient.Client, error) {
 // Call calls do with a client of the servers in a cluster file. The client stops after
 // --timeout and returns the most precise error. The context ends only calls that hang.
 func (f *ListFlags) Call(ctx context.Context, file string, do func(ctx context.Context, c *listclient.Client) error) error {
-	c, err := f.Connect(file)
+	c, err := f.Connect(ctx, file)
 	if err != nil {
 		return err
 	}

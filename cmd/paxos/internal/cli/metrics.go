@@ -10,6 +10,7 @@ import (
 
 	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
+	"paxos/internal/sys/platform"
 )
 
 // Monitoring holds the settings of the metrics endpoint.
@@ -17,7 +18,8 @@ type Monitoring struct {
 	Address string // host:port after resolve; empty: disabled
 	Pprof   bool
 
-	version string // of the program
+	version string            // of the program
+	network platform.Platform // of the command
 }
 
 // Register adds --metrics and --pprof to cmd.
@@ -32,6 +34,7 @@ func (m *Monitoring) Resolve(cmd *cobra.Command) (err error) {
 		return nil
 	}
 	m.version = cmd.Root().Version
+	m.network = PlatformOf(cmd.Context())
 	text := FlagOrEnv(cmd, "metrics", EnvMetrics, "")
 	switch {
 	case text == "" && m.Pprof:
@@ -54,7 +57,7 @@ func (m Monitoring) Listen() (*Exporter, error) {
 	if m.Address == "" {
 		return nil, nil
 	}
-	e, err := ListenForMetrics(m.Address)
+	e, err := ListenForMetrics(m.network, m.Address)
 	if err != nil {
 		return nil, Fail(NetworkExitCode(err), fmt.Errorf("--metrics (%s): %w", EnvMetrics, err))
 	}

@@ -105,7 +105,7 @@ func (f *tortureCheckFlags) run(cmd *cobra.Command, files []string) error {
 
 // check judges one history, and draws it if requested.
 func (f *tortureCheckFlags) check(cmd *cobra.Command, name string) (*judge.Verdict, error) {
-	ops, err := readHistory(name)
+	ops, err := readHistory(cli.FilesOf(cmd.Context()), name)
 	if err != nil {
 		return nil, err
 	}
@@ -122,8 +122,8 @@ func (f *tortureCheckFlags) check(cmd *cobra.Command, name string) (*judge.Verdi
 	return v, err
 }
 
-func readHistory(name string) ([]history.Op, error) {
-	in, err := input.Open(name)
+func readHistory(files *input.Files, name string) ([]history.Op, error) {
+	in, err := files.Open(name)
 	if err != nil {
 		return nil, err
 	}

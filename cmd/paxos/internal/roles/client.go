@@ -95,7 +95,7 @@ func (f *clientFlags) run(cmd *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	next, err := f.source(l.transport.MaxDatagram(), s.config.Acceptors)
+	next, err := f.source(cli.FilesOf(cmd.Context()), l.transport.MaxDatagram(), s.config.Acceptors)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
@@ -149,7 +149,7 @@ func windowOf(cmd *cobra.Command) (int, error) {
 
 // source returns the function that supplies the values. Their maximum size follows from the largest
 // datagram, by the same rule as in the client's core.
-func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), error) {
+func (f *clientFlags) source(files *input.Files, datagram, acceptors int) (func() ([]byte, error), error) {
 	sizes, err := messages.SizesFor(datagram, acceptors)
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (f *clientFlags) source(datagram, acceptors int) (func() ([]byte, error), e
 	if f.generateSeconds > 0 {
 		return bench.Generate(min(f.generateBytes, sizes.Payload)), nil
 	}
-	in, err := input.Open(input.Stdin)
+	in, err := files.Open(input.Stdin)
 	if err != nil {
 		return nil, err
 	}

@@ -86,7 +86,7 @@ func TestAKeyFileThatOthersMayReadIsWarnedOf(t *testing.T) {
 	for mode, want := range map[os.FileMode]int{0o600: 0, 0o644: 1} {
 		ok(t, os.Chmod(path, mode))
 		var log bytes.Buffer
-		if _, err := readSecret(path, hclog.New(&hclog.LoggerOptions{Output: &log})); err != nil || strings.Count(log.String(), "chmod o=,g-w") != want {
+		if _, err := readSecret(nil, path, hclog.New(&hclog.LoggerOptions{Output: &log})); err != nil || strings.Count(log.String(), "chmod o=,g-w") != want {
 			t.Errorf("mode %o: %v, logged %q", mode, err, &log)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/input"
 	"paxos/internal/sys/platform"
 	"paxos/internal/transport"
 	"paxos/internal/transport/multicast"
@@ -111,11 +112,11 @@ func (s settings) open() (link, error) {
 
 // readSecret reads the key file, and warns if other users can read or change it.
 // It returns nil if path is empty.
-func readSecret(path string, log hclog.Logger) (sealed.Secret, error) {
+func readSecret(files *input.Files, path string, log hclog.Logger) (sealed.Secret, error) {
 	if path == "" {
 		return nil, nil
 	}
-	secret, err := sealed.ReadSecret(path)
+	secret, err := sealed.ReadSecret(files, path)
 	if err != nil {
 		return nil, err
 	}

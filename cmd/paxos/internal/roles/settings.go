@@ -146,7 +146,7 @@ func (f *Flags) resolve(cmd *cobra.Command, role protocol.Role) (_ settings, err
 	if s.config, err = f.loadConfig(cmd); err != nil {
 		return s, err
 	}
-	if s.secret, err = readSecret(s.config.KeyFile, s.log); err != nil {
+	if s.secret, err = readSecret(cli.FilesOf(cmd.Context()), s.config.KeyFile, s.log); err != nil {
 		return s, err
 	}
 	if err = s.confine(); err != nil {
@@ -181,7 +181,7 @@ func (f *Flags) loadConfig(cmd *cobra.Command) (config.Config, error) {
 	c := config.Default()
 	if f.Config != "" {
 		var err error
-		if c, err = config.Load(f.Config); err != nil {
+		if c, err = config.Load(cli.FilesOf(cmd.Context()), f.Config); err != nil {
 			return c, err
 		}
 	}

@@ -25,6 +25,7 @@ func resolveArgs(t *testing.T, role protocol.Role, args ...string) (settings, er
 	cmd := &cobra.Command{Use: role.String()}
 	f.register(cmd, role)
 	ok(t, cmd.ParseFlags(append(args, "--id", "1")))
+	cmd.SetContext(t.Context())
 	return f.resolve(cmd, role)
 }
 

@@ -71,6 +71,6 @@ func isConfigFile(path string) bool {
 	if info, err := os.Stat(path); path == input.Stdin || err != nil || !info.Mode().IsRegular() {
 		return false // a stream cannot be read twice
 	}
-	_, err := config.Load(path)
+	_, err := config.Load(nil, path)
 	return err == nil
 }

@@ -2,7 +2,6 @@ package servers
 
 import (
 	"fmt"
-	"net"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/sys/config"
@@ -11,11 +10,11 @@ import (
 
 // checkExposure returns an error if other hosts could reach the server of one of these lines, and it has no secret.
 // A certificate does not count, because clients need none.
-func (s security) checkExposure(lines config.Servers, listen string) error {
+func (s security) checkExposure(network platform.Platform, lines config.Servers, listen string) error {
 	p := platform.Protection{Secret: s.hasToken(), Insecure: s.insecure}
 	for _, line := range lines {
 		address := bindAddress(line, listen)
-		err := p.CheckBind(address, func(address string) (net.Listener, error) { return net.Listen("tcp", address) })
+		err := p.CheckBind(address, network.Listen)
 		if err == nil {
 			continue
 		}

@@ -41,6 +41,7 @@ func TestAServerBeyondLoopbackNeedsAToken(t *testing.T) {
 		cmd.ResetFlags()
 		f.register(cmd)
 		ok(t, cmd.ParseFlags(strings.Fields("--cluster servers "+c.flags)))
+		cmd.SetContext(t.Context())
 		if _, err := f.resolve(cmd); errors.Is(err, platform.ErrExposed) != c.refused || !c.refused && err != nil {
 			t.Errorf("%s with %q: %v", c.lines, c.flags, err)
 		}

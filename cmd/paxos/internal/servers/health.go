@@ -69,10 +69,11 @@ space or of peers does not fail it: 'paxos status' shows those.`,
 
 // checkHealth returns the reason why the process at an address does not work, or nil.
 func checkHealth(ctx context.Context, address string) error {
-	platform.AwaitName(ctx, address)
-	answer, text, err := getUnverified(ctx, "http://"+address+"/healthz", healthTimeout)
+	network := cli.PlatformOf(ctx)
+	network.AwaitName(ctx, address)
+	answer, text, err := getUnverified(ctx, network, "http://"+address+"/healthz", healthTimeout)
 	if err == nil && answer.StatusCode == http.StatusBadRequest { // net/http's answer if the server uses TLS
-		answer, text, err = getUnverified(ctx, "https://"+address+"/healthz", healthTimeout)
+		answer, text, err = getUnverified(ctx, network, "https://"+address+"/healthz", healthTimeout)
 	}
 	if err != nil || answer.StatusCode == http.StatusOK {
 		return err
@@ -82,12 +83,12 @@ func checkHealth(ctx context.Context, address string) error {
 
 // getUnverified requests a URL on a new connection, without verifying the
 // server's certificate. It returns the response with the first 4 KiB of its body.
-func getUnverified(ctx context.Context, url string, timeout time.Duration) (*http.Response, []byte, error) {
+func getUnverified(ctx context.Context, network platform.Platform, url string, timeout time.Duration) (*http.Response, []byte, error) {
 	client := &http.Client{Timeout: timeout, Transport: &http.Transport{
 		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, timeout) // package http does not end a dial with its request
 			defer cancel()
-			return platform.DialTCP(ctx, address)
+			return network.Dial(ctx, address, address)
 		},
 		DisableKeepAlives: true,
 		TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},

@@ -71,7 +71,7 @@ continue from. That index does not hold after a restore.`,
 }
 
 func (f *listCommandFlags) run(cmd *cobra.Command, args []string) error {
-	c, err := f.Connect(args[0])
+	c, err := f.Connect(cmd.Context(), args[0])
 	if err != nil {
 		return err
 	}

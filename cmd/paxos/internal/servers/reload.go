@@ -22,7 +22,7 @@ func (f *securityFlags) fingerprint() fingerprint {
 	for _, name := range f.files() {
 		var text []byte
 		if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() && name != input.Stdin {
-			text, _ = input.ReadText(name, cli.MaxPEM) // load reports the error
+			text, _ = f.input.ReadText(name, cli.MaxPEM) // load reports the error
 		}
 		fmt.Fprintf(sum, "%d %s", len(text), text)
 	}
@@ -83,8 +83,8 @@ func (s *listServer) watchFiles(hangups, stopped <-chan struct{}) {
 // reload reads the files again, and returns what is then in use. A bad file keeps its old contents, and does not
 // hold back a revocation or renewal in another. Certificate, key and authorities must match, so they count as one file.
 func (s *listServer) reload() security {
-	input.Rewind()
 	f := &s.flags.security
+	f.input.Rewind()
 	next := *s.live.now.Load()
 	next.files = f.fingerprint()
 	refused := f.loadTokens(&next)

@@ -22,7 +22,7 @@ func TestChangedFilesAreLoadedOnceTheyAreCompleteAndValid(t *testing.T) {
 		ca := needs.NewAuthority(t, "ca")
 		cert, key := ca.Issue("server")
 		f := securityFlags{cert: cert, key: key, tokenFile: tokenFile(t, "old"), maxConnections: 2}
-		first, err := f.load()
+		first, err := f.load(nil)
 		ok(t, err)
 		log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 		ok(t, err)
@@ -81,7 +81,7 @@ func TestFilesThatChangedBeforeTheServerHadItsAddressAreLoadedAtOnce(t *testing.
 func loadedServer(t *testing.T, f securityFlags) listServer {
 	t.Helper()
 	f.maxConnections = 2
-	first, err := f.load()
+	first, err := f.load(nil)
 	ok(t, err)
 	return listServer{flags: &serverFlags{security: f}, live: newLiveSecurity(first), log: hclog.NewNullLogger()}
 }

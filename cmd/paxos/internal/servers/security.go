@@ -30,6 +30,8 @@ type securityFlags struct {
 	publicReads    bool
 	insecure       bool
 	maxConnections int
+
+	input *input.Files // opens the files; set by load
 }
 
 func (f *securityFlags) register(cmd *cobra.Command) {
@@ -66,7 +68,8 @@ type security struct {
 }
 
 // load checks the flags, and reads their files for a start.
-func (f *securityFlags) load() (s security, err error) {
+func (f *securityFlags) load(files *input.Files) (s security, err error) {
+	f.input = files
 	if err := f.check(); err != nil {
 		return s, err
 	}
@@ -100,11 +103,11 @@ func (f *securityFlags) withCertificates(s security) (security, error) {
 	if f.cert == "" {
 		return s, nil
 	}
-	own, err := readKeyPair(f.cert, f.key)
+	own, err := readKeyPair(f.input, f.cert, f.key)
 	if err != nil {
 		return s, fmt.Errorf("--tls-cert %s, --tls-key %s: %w", f.cert, f.key, err)
 	}
-	if s.authorities, err = cli.ReadCertificates("--peer-ca", f.peerCA); err != nil {
+	if s.authorities, err = cli.ReadCertificates(f.input, "--peer-ca", f.peerCA); err != nil {
 		return s, err
 	}
 	if s.chain, err = x509.ParseCertificates(slices.Concat(own.Certificate...)); err != nil {
@@ -120,14 +123,14 @@ func (f *securityFlags) withCertificates(s security) (security, error) {
 }
 
 // readKeyPair reads a certificate and its key.
-func readKeyPair(cert, key string) (pair tls.Certificate, err error) {
-	certText, err := input.ReadText(cert, cli.MaxPEM)
+func readKeyPair(files *input.Files, cert, key string) (pair tls.Certificate, err error) {
+	certText, err := files.ReadText(cert, cli.MaxPEM)
 	if err != nil {
 		return pair, err
 	}
 	keyText := certText // one file may hold both, and standard input can be read only once
 	if key != cert {
-		if keyText, err = input.ReadText(key, cli.MaxPEM); err != nil {
+		if keyText, err = files.ReadText(key, cli.MaxPEM); err != nil {
 			return pair, err
 		}
 	}

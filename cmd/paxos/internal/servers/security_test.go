@@ -22,7 +22,7 @@ func TestTokensAndCertificatesAreReadHoweverTheirTextIsSaved(t *testing.T) {
 				return to
 			}
 			f := securityFlags{cert: saved(cert), key: saved(key), peerCA: saved(ca.Path("ca.pem")), tokenFile: saved(tokenFile(t, "secret")), maxConnections: 2}
-			if s, err := f.load(); err != nil || s.token != "secret" || !s.authorities.Equal(ca.Pool()) {
+			if s, err := f.load(nil); err != nil || s.token != "secret" || !s.authorities.Equal(ca.Pool()) {
 				t.Errorf("mark %q, line ends %q: token %q, %v", mark, end, s.token, err)
 			}
 		}
@@ -50,7 +50,7 @@ func TestWhatIsOpenIsSaidLoudlyUnlessItIsLoopback(t *testing.T) {
 		{securityFlags{cert: cert, key: key, peerCA: a.Path("ours.pem"), tokenFile: tokenFile(t, "x")}, "::", nil},
 	} {
 		c.flags.maxConnections = 10
-		s, err := c.flags.load()
+		s, err := c.flags.load(nil)
 		ok(t, err)
 		var log bytes.Buffer
 		s.warn(hclog.New(&hclog.LoggerOptions{Output: &log}), &net.TCPAddr{IP: net.ParseIP(c.ip), Port: 1})
@@ -73,7 +73,7 @@ func TestWrongTokenFilesAreRefused(t *testing.T) {
 		" \n":          "want one word",
 	} {
 		f := securityFlags{tokenFile: tokenFile(t, text), adminTokenFile: tokenFile(t, "root\nadmin"), maxConnections: 2}
-		if _, err := f.load(); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := f.load(nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", text, err, want)
 		}
 	}

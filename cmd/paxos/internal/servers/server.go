@@ -243,10 +243,10 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 	if err = f.monitoring.Resolve(cmd); err != nil {
 		return s, err
 	}
-	if s.servers, err = config.LoadServers(f.cluster, f.port); err != nil {
+	if s.servers, err = config.LoadServers(cli.FilesOf(cmd.Context()), f.cluster, f.port); err != nil {
 		return s, err
 	}
-	if s.security, err = f.security.load(); err != nil {
+	if s.security, err = f.security.load(cli.FilesOf(cmd.Context())); err != nil {
 		return s, err
 	}
 	s.live = newLiveSecurity(s.security)
@@ -257,7 +257,7 @@ func (f *serverFlags) resolve(cmd *cobra.Command) (s listServer, err error) {
 		}
 		lines = config.Servers{s.self}
 	}
-	return s, s.security.checkExposure(lines, f.listen)
+	return s, s.security.checkExposure(cli.PlatformOf(cmd.Context()), lines, f.listen)
 }
 
 // namedLine returns the line that --node names. The address of an added server need not be in the cluster file.
@@ -279,7 +279,7 @@ func (s *listServer) namedLine() (config.Server, error) {
 // find listens on the server's address. Without --node, it first detects the server's line.
 func (s *listServer) find(ctx context.Context) (err error) {
 	if s.flags.node == "" {
-		d, err := cli.RetryUntilUp(ctx, s.log, newLineFinder(s.servers, s.flags.listen, s.security, s.log).begin)
+		d, err := cli.RetryUntilUp(ctx, s.log, newLineFinder(cli.PlatformOf(ctx), s.servers, s.flags.listen, s.security, s.log).begin)
 		if err != nil {
 			return err // stopped while it waited for an address
 		}
@@ -337,10 +337,15 @@ func (s *listServer) serve(ctx context.Context, e *engine.Engine) error {
 	return errors.Join(e.Stop(), err)
 }
 
+// dir returns the folder of the store. The server's line must be known.
+func (s *listServer) dir() string {
+	return cmp.Or(s.flags.dataDir, filepath.Join(filepath.Dir(s.flags.cluster), "paxos-data", fmt.Sprintf("server-%d", s.self.ID)))
+}
+
 // engineOptions returns the options of an engine without a state machine: the list is all it keeps.
 func (s *listServer) engineOptions() engine.Options {
 	o := engine.Options{
-		Dir:  cmp.Or(s.flags.dataDir, filepath.Join(filepath.Dir(s.flags.cluster), "paxos-data", fmt.Sprintf("server-%d", s.self.ID))),
+		Dir:  s.dir(),
 		Self: s.self.Address(), Peers: s.servers.Addresses(), Cluster: s.flags.clusterName,
 		Init: s.flags.init, Join: s.flags.join, Witness: s.flags.witness, Mount: true, Listener: s.first, Log: s.log,
 		ReserveBytes: s.flags.reserve, ReservePercent: s.flags.reservePercent, CheckpointBytes: s.flags.checkpoint,

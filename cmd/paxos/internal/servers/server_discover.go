@@ -49,21 +49,22 @@ func bindAddress(s config.Server, listen string) string {
 // addresses of all lines, serves a random id there, and requests the id of each line. The line
 // that returns this process's id is its own.
 type lineFinder struct {
+	network  platform.Platform
 	servers  config.Servers
 	listen   string // the only address to listen on; empty: those of the lines
 	security security
 
 	id     string
 	early  *earlyRequests
-	http   *http.Server                // serves id
-	open   map[string]*net.TCPListener // by listen address
-	absent error                       // last error for an address that this host does not have
+	http   *http.Server             // serves id
+	open   map[string]timedListener // by listen address
+	absent error                    // last error for an address that this host does not have
 
 	serving sync.WaitGroup
 }
 
-func newLineFinder(servers config.Servers, listen string, s security, log hclog.Logger) *lineFinder {
-	d := &lineFinder{servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]*net.TCPListener)}
+func newLineFinder(network platform.Platform, servers config.Servers, listen string, s security, log hclog.Logger) *lineFinder {
+	d := &lineFinder{network: network, servers: servers, listen: listen, security: s, id: server.NewServerID(), open: make(map[string]timedListener)}
 	d.early = &earlyRequests{refuse: server.Starting(d.id), started: make(chan struct{})}
 	d.http = &http.Server{Handler: d.early, ReadHeaderTimeout: discoverRequestTimeout, MaxHeaderBytes: 4096}
 	d.http.ErrorLog = logger.ForHTTP(log)
@@ -80,7 +81,7 @@ func (d *lineFinder) begin() (*lineFinder, error) {
 }
 
 // run returns this server's line and the listener on its address.
-func (d *lineFinder) run(ctx context.Context) (self config.Server, l *net.TCPListener, err error) {
+func (d *lineFinder) run(ctx context.Context) (self config.Server, l timedListener, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, fmt.Errorf("no match within %s", discoverTimeout))
 	defer cancel()
 	var reasons []error
@@ -105,9 +106,9 @@ func (d *lineFinder) listenAll() (errs []error) {
 		if d.open[address] != nil {
 			continue
 		}
-		switch l, err := net.Listen("tcp", address); {
+		switch l, err := d.network.Listen(address); {
 		case err == nil:
-			d.open[address] = l.(*net.TCPListener)
+			d.open[address] = l.(timedListener)
 			served := newLiveSecurity(d.security).listener(unclosableListener{d.open[address]})
 			d.serving.Go(func() { _ = d.http.Serve(served) }) // returns in closeExcept
 		case errors.Is(err, syscall.EADDRNOTAVAIL): // an IP address of another host
@@ -142,7 +143,7 @@ func (d *lineFinder) queryOne(ctx context.Context, s config.Server) error {
 		scheme = "https://"
 	}
 	// Only this process knows its random id, so the certificate proves nothing more.
-	_, text, err := getUnverified(ctx, scheme+s.Address()+"/server_id", discoverRequestTimeout)
+	_, text, err := getUnverified(ctx, d.network, scheme+s.Address()+"/server_id", discoverRequestTimeout)
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,7 @@ func (d *lineFinder) queryOne(ctx context.Context, s config.Server) error {
 }
 
 // closeExcept stops accepting connections, and closes all listeners except the one at address.
-func (d *lineFinder) closeExcept(address string) (kept *net.TCPListener) {
+func (d *lineFinder) closeExcept(address string) (kept timedListener) {
 	for _, l := range d.open {
 		_ = unclosableListener{l}.Close()
 	}
@@ -193,7 +194,7 @@ func (l unclosableListener) Accept() (net.Conn, error) {
 // listen listens for the server of a known line.
 func (s *listServer) listen() (net.Listener, error) {
 	listen := bindAddress(s.self, s.flags.listen)
-	l, err := platform.Of(s.flags.dataDir).Listen(listen)
+	l, err := platform.Of(s.dir()).Listen(listen)
 	if err != nil {
 		hint := "check whether another process listens there"
 		if user := roles.ListenerUser(listen); user != "" && errors.Is(err, syscall.EADDRINUSE) {

@@ -12,6 +12,7 @@ import (
 
 	"paxos/internal/server"
 	"paxos/internal/sys/config"
+	"paxos/internal/sys/platform"
 )
 
 func TestAServerListensOnItsIPAddressOrEverywhere(t *testing.T) {
@@ -29,7 +30,7 @@ func TestDiscoveryTakesTheFirstLineThatLeadsHere(t *testing.T) {
 	defer taken.Close()
 	all, err := config.ParseServers("s", strings.NewReader(strings.Join(addresses, "\n")), 1)
 	ok(t, err)
-	d := newLineFinder(all, "", security{}, hclog.NewNullLogger())
+	d := newLineFinder(platform.OS{}, all, "", security{}, hclog.NewNullLogger())
 	self, l, err := d.run(t.Context())
 	ok(t, err)
 	defer l.Close()
@@ -60,7 +61,7 @@ func TestDiscoveryIsNotDeceivedByAnotherServer(t *testing.T) {
 	go func() { _ = http.Serve(other, server.Starting(server.NewServerID())) }()
 	port := other.Addr().(*net.TCPAddr).Port
 	all := config.Servers{{ID: 1, Host: theirs, Port: uint16(port)}, {ID: 2, Host: ours, Port: uint16(port)}}
-	self, l, err := newLineFinder(all, all[1].Address(), security{}, hclog.NewNullLogger()).run(t.Context())
+	self, l, err := newLineFinder(platform.OS{}, all, all[1].Address(), security{}, hclog.NewNullLogger()).run(t.Context())
 	ok(t, err)
 	l.Close()
 	if self.ID != 2 {
@@ -77,7 +78,7 @@ func TestDiscoveryGivesUpAndReportsWhatItTried(t *testing.T) {
 	ok(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	_, _, err = newLineFinder(all, "", security{}, hclog.NewNullLogger()).run(ctx)
+	_, _, err = newLineFinder(platform.OS{}, all, "", security{}, hclog.NewNullLogger()).run(ctx)
 	if err == nil || !strings.Contains(err.Error(), "--node") || !strings.Contains(err.Error(), "address already in use") {
 		t.Errorf("error %v; want a remedy, and what was tried", err)
 	}

@@ -74,7 +74,7 @@ func storeAt(ctx context.Context, parent, address string) string {
 }
 
 func (s *listServer) dialPeer(ctx context.Context, address string) (net.Conn, error) {
-	conn, err := platform.Of(s.flags.dataDir).Dial(ctx, s.self.Address(), address)
+	conn, err := platform.Of(s.dir()).Dial(ctx, s.self.Address(), address)
 	if config := s.live.now.Load().peers; err == nil && config != nil {
 		return httpx.Encrypt(ctx, conn, address, config)
 	}

@@ -280,7 +280,7 @@ func TestEmptyServersWaitBesideAListUntilTheyAreAdded(t *testing.T) {
 func TestAWaitingServerAnswersOnlyAuthenticatedPeers(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		pods := newPods(t, 2)
-		listed, err := config.LoadServers(pods[0].file, config.DefaultPort)
+		listed, err := config.LoadServers(nil, pods[0].file, config.DefaultPort)
 		ok(t, err)
 		refuse := func(context.Context, string) (net.Conn, error) { return nil, errors.New("secret") }
 		founder, err := discovery.NewFounder(discovery.Options{Dir: pods[0].dir, Self: pods[0].address, Dial: refuse}, listed)

@@ -98,15 +98,15 @@ func (f *startServersFlags) run(cmd *cobra.Command, args []string) error {
 	case !f.temporary && f.dataDir == "" && isStream(args[0]):
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("cannot keep the list beside %s, which is not a regular file; %s", input.Name(args[0]), chooseFolder))
 	}
-	s, err := f.security.load()
+	s, err := f.security.load(cli.FilesOf(cmd.Context()))
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	all, err := config.LoadServers(args[0], f.port)
+	all, err := config.LoadServers(cli.FilesOf(cmd.Context()), args[0], f.port)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
-	if err := s.checkExposure(all, ""); err != nil {
+	if err := s.checkExposure(cli.PlatformOf(cmd.Context()), all, ""); err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	dir, lock, err := f.lockFolder(args[0])

@@ -109,7 +109,7 @@ func (f *statusFlags) run(cmd *cobra.Command, args []string) error {
 	if f.Roles.Config != "" {
 		return f.showRoles(cmd)
 	}
-	s, err := f.Servers.Resolve(args[0])
+	s, err := f.Servers.Resolve(cmd.Context(), args[0])
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/sys/platform"
 	"paxos/protocol"
 )
 
@@ -27,10 +26,10 @@ func knownToDiffer[ID ~uint64](a, b ID) bool { return a != 0 && b != 0 && a != b
 // recordIDs returns a transport that stores the ids of each response. A listclient.Client ignores those of a status.
 func recordIDs(s cli.ListServers, ids *listIDs) http.RoundTripper {
 	return idRecorder{ids: ids, next: &http.Transport{
-		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+		DialContext: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 			defer cancel()
-			return platform.DialContext(ctx, network, address)
+			return s.Platform.Dial(ctx, address, address)
 		},
 		TLSClientConfig:     s.TLS,
 		TLSHandshakeTimeout: s.Timeout * 2, // the request times out first

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/sys/platform"
 	"paxos/server/listclient"
 )
 
@@ -18,7 +19,7 @@ func TestIDsOrTwoConfirmedLeadersProveDifferentLists(t *testing.T) {
 		before, after     listclient.Status
 		read              int
 	}
-	servers := cli.ListServers{Timeout: time.Minute}
+	servers := cli.ListServers{Platform: platform.OS{}, Timeout: time.Minute}
 	view := func(l leader) ServerView {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Paxos-Cluster", l.cluster)

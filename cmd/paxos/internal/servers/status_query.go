@@ -57,7 +57,7 @@ func queryAll(ctx context.Context, s cli.ListServers, views []ServerView) {
 // silent now must be shown as silent. The transport may be nil.
 func clientOf(s cli.ListServers, address string, transport http.RoundTripper) (*listclient.Client, error) {
 	return listclient.New(listclient.Config{
-		Servers: []string{address}, Token: s.Token, TLS: s.TLS, Transport: transport, Dial: platform.DialContext,
+		Servers: []string{address}, Token: s.Token, TLS: s.TLS, Transport: transport, Dial: platform.Dialer(s.Platform),
 		Timeout: s.Timeout, DialTimeout: s.Timeout, GiveUp: time.Nanosecond,
 	})
 }
@@ -70,7 +70,7 @@ func queryStatus(ctx context.Context, s cli.ListServers, v *ServerView) {
 		return
 	}
 	defer c.Close()
-	platform.AwaitName(ctx, v.Address)
+	s.Platform.AwaitName(ctx, v.Address)
 	status, err := c.Status(ctx, "")
 	if err != nil {
 		v.fail(err)

@@ -40,7 +40,7 @@ type tokenChange struct{ old, next string }
 // gained a token of another file, keeps the tokens that it has in s, and adds an error to the result.
 func (f *securityFlags) loadTokens(s *security) (refused []error) {
 	load := func(flag, path, old string) *tokenChange {
-		next, err := cli.ReadTokens(flag, path)
+		next, err := cli.ReadTokens(f.input, flag, path)
 		if err != nil {
 			refused = append(refused, err)
 			next = old

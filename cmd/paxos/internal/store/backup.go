@@ -80,7 +80,7 @@ func (f *backupFlags) run(cmd *cobra.Command, args []string) error {
 	case f.verify || len(args) != 2:
 		return cli.Fail(cli.ExitUsage, errors.New("want SOURCE FILE, or --verify FILE"))
 	}
-	source, err := sourceOf(&f.ListFlags, args[0])
+	source, err := sourceOf(cmd.Context(), &f.ListFlags, args[0])
 	if err != nil {
 		return err
 	}
@@ -247,7 +247,7 @@ func (w interruptibleWriter) Write(b []byte) (int, error) {
 }
 
 func (f *backupFlags) verifyFile(cmd *cobra.Command, path string) error {
-	file, err := input.Open(path)
+	file, err := cli.FilesOf(cmd.Context()).Open(path)
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, err)
 	}

@@ -79,7 +79,7 @@ chunks, reports the missing values on stderr, and keeps the name FILE; the exit 
 }
 
 func (f *exportFlags) run(cmd *cobra.Command, args []string) error {
-	s, err := sourceOf(&f.ListFlags, args[0])
+	s, err := sourceOf(cmd.Context(), &f.ListFlags, args[0])
 	if err != nil {
 		return err
 	}

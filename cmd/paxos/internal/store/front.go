@@ -177,7 +177,7 @@ func (f *frontFlags) open(cmd *cobra.Command, args []string) (_ trimmable, limit
 		o, err := f.target.Roles.Observer(cmd)
 		return trimmableRoles{o}, limit, err
 	}
-	servers, err := f.target.Servers.Resolve(args[0])
+	servers, err := f.target.Servers.Resolve(cmd.Context(), args[0])
 	if err != nil {
 		return nil, 0, err
 	}

@@ -115,7 +115,7 @@ func (f *importFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.Fail(cli.ExitUsage, err)
 	}
 	defer in.Close()
-	c, err := f.Connect(cluster)
+	c, err := f.Connect(cmd.Context(), cluster)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (f *importFlags) open(ctx context.Context, path string) (io.ReadCloser, err
 	opened := make(chan error, 1)
 	go func() { // a named pipe opens only when it has a writer
 		var err error
-		in, err = input.Open(path)
+		in, err = cli.FilesOf(ctx).Open(path)
 		opened <- err
 	}()
 	select {

@@ -172,8 +172,8 @@ func checkHasStore(dir string) error {
 
 // checkAddressFree returns an error if a process already listens at the address of a new store. Clients
 // could reach the wrong server, or the new one could not listen.
-func checkAddressFree(address string) error {
-	if !recovery.Listens(address) {
+func checkAddressFree(ctx context.Context, address string) error {
+	if !recovery.Listens(cli.PlatformOf(ctx), address) {
 		return nil
 	}
 	return cli.Fail(cli.ExitFailed, fmt.Errorf("another process listens on %s; stop it, or choose another address with --node", address))
@@ -181,7 +181,7 @@ func checkAddressFree(address string) error {
 
 // planJoin plans how a store joins the running cluster s.
 func planJoin(ctx context.Context, s cli.ListServers, p *recovery.Plan, j *recovery.Join) error {
-	if err := checkAddressFree(j.Address); err != nil {
+	if err := checkAddressFree(ctx, j.Address); err != nil {
 		return err
 	}
 	c, err := s.Client()
@@ -235,7 +235,7 @@ func (a *joinFlags) plan(ctx context.Context, f *cli.ListFlags, p *recovery.Plan
 }
 
 func (a *joinFlags) planServer(ctx context.Context, f *cli.ListFlags, p *recovery.Plan, s repairTarget) error {
-	servers, err := f.ResolveFile(a.cluster)
+	servers, err := f.ResolveFile(ctx, a.cluster)
 	if err != nil {
 		return err
 	}
@@ -327,11 +327,11 @@ func refuseProgram(source recovery.Source) error {
 }
 
 // openBackup opens a backup. One from standard input is copied to a temporary file.
-func openBackup(path string) (recovery.Source, error) {
+func openBackup(ctx context.Context, path string) (recovery.Source, error) {
 	if path != input.Stdin {
 		return recovery.OpenBackup(path)
 	}
-	in, err := input.Open(path)
+	in, err := cli.FilesOf(ctx).Open(path)
 	if err != nil {
 		return nil, cli.Fail(cli.ExitUsage, err)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -98,10 +99,10 @@ func (f *newClusterFlags) run(cmd *cobra.Command, args []string) error {
 		return cli.RecoveryFailure(err)
 	}
 	defer left.Close()
-	if err := checkMajorityLost(&left); err != nil {
+	if err := checkMajorityLost(cmd.Context(), &left); err != nil {
 		return err
 	}
-	if err := checkAddressFree(address); err != nil {
+	if err := checkAddressFree(cmd.Context(), address); err != nil {
 		return err
 	}
 	p.Lost = append(p.Lost, unavoidableLoss...)
@@ -135,8 +136,8 @@ var unavoidableLoss = []string{
 }
 
 // checkMajorityLost returns an error if a majority of the cluster still exists.
-func checkMajorityLost(left *recovery.Survivors) error {
-	there, majority, err := left.StillThere(recovery.Listens)
+func checkMajorityLost(ctx context.Context, left *recovery.Survivors) error {
+	there, majority, err := left.StillThere(func(address string) bool { return recovery.Listens(cli.PlatformOf(ctx), address) })
 	if err != nil || !majority {
 		return err
 	}

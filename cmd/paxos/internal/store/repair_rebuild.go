@@ -1,6 +1,7 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -62,7 +63,7 @@ previous one is used, and the other nodes provide the rest.
 }
 
 func (f *rebuildFlags) run(cmd *cobra.Command, args []string) error {
-	source, done, err := openSource(f.from)
+	source, done, err := openSource(cmd.Context(), f.from)
 	if err != nil {
 		return cli.RecoveryFailure(err)
 	}
@@ -110,7 +111,7 @@ func findIdentity(p *recovery.Plan, dir string) (*storage.Identity, error) {
 }
 
 // openSource opens the source named by --from. It returns a nil source if path is empty.
-func openSource(path string) (s recovery.Source, done func(), err error) {
+func openSource(ctx context.Context, path string) (s recovery.Source, done func(), err error) {
 	if path == "" {
 		return nil, func() {}, nil
 	}
@@ -119,7 +120,7 @@ func openSource(path string) (s recovery.Source, done func(), err error) {
 		return nil, nil, cli.Fail(cli.ExitUsage, err)
 	}
 	if path == input.Stdin || !info.IsDir() {
-		s, err = openBackup(path)
+		s, err = openBackup(ctx, path)
 		if err != nil {
 			return nil, nil, err
 		}

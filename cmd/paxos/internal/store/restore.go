@@ -74,7 +74,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return cli.Fail(cli.ExitUsage, fmt.Errorf("--node: %w", err))
 	}
-	source, err := openBackup(args[0])
+	source, err := openBackup(cmd.Context(), args[0])
 	if err != nil {
 		return cli.RecoveryFailure(err)
 	}
@@ -101,7 +101,7 @@ func (f *restoreFlags) run(cmd *cobra.Command, args []string) error {
 		err = f.planNew(cmd.Context(), p, folder, args[1], address, source)
 	} else if err = refuseProgram(source); err == nil {
 		var servers cli.ListServers
-		if servers, err = f.ResolveFile(f.cluster); err == nil {
+		if servers, err = f.ResolveFile(cmd.Context(), f.cluster); err == nil {
 			err = planJoin(cmd.Context(), servers, p, &recovery.Join{Folder: folder, Address: address, File: f.cluster, Source: source, Now: time.Now()})
 		}
 	}
@@ -119,7 +119,7 @@ func (f *restoreFlags) planNew(ctx context.Context, p *recovery.Plan, folder *re
 	if err != nil {
 		return err
 	}
-	if err := checkAddressFree(address); err != nil && !datadir.IsReserved(dir) { // a waiting server starts on the new store
+	if err := checkAddressFree(ctx, address); err != nil && !datadir.IsReserved(dir) { // a waiting server starts on the new store
 		return err
 	}
 	p.Found = append(p.Found, source.About())

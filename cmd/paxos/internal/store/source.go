@@ -42,17 +42,17 @@ func openFolder(dir string) (*recovery.Stopped, error) {
 }
 
 // sourceOf interprets the argument SOURCE.
-func sourceOf(f *cli.ListFlags, name string) (s listSource, err error) {
+func sourceOf(ctx context.Context, f *cli.ListFlags, name string) (s listSource, err error) {
 	info, err := os.Stat(name)
 	switch {
 	case name != input.Stdin && err == nil && info.IsDir():
 		return listSource{dir: name}, nil
 	case name == input.Stdin, err == nil:
-		s.servers, err = f.ResolveFile(name)
+		s.servers, err = f.ResolveFile(ctx, name)
 	case strings.Contains(name, "/") && !strings.Contains(name, "://"):
 		return s, cli.Fail(cli.ExitUsage, fmt.Errorf("%q is not a cluster file, a folder or HOST:PORT: %w", config.WithoutPassword(name), errors.Unwrap(err)))
 	default:
-		s.servers, err = f.ResolveAddresses(name)
+		s.servers, err = f.ResolveAddresses(ctx, name)
 	}
 	return s, err
 }

@@ -93,9 +93,9 @@ func bounded(t *testing.T) context.Context {
 
 func TestTheConfigFileIsOneThatTheRolesUnderstand(t *testing.T) {
 	a, b := newCluster(t), newCluster(t)
-	ca, err := config.Load(a.ConfigPath())
+	ca, err := config.Load(nil, a.ConfigPath())
 	must(t, err)
-	cb, err := config.Load(b.ConfigPath())
+	cb, err := config.Load(nil, b.ConfigPath())
 	must(t, err)
 	if ca.Acceptors != 5 || ca.Interface != "lo" {
 		t.Errorf("%d acceptors on %q, want 5 on lo", ca.Acceptors, ca.Interface)

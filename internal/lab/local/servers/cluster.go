@@ -2,6 +2,7 @@ package servers
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"crypto/tls"
 	"errors"
@@ -48,10 +49,32 @@ type Options struct {
 	// Network, if not nil, is where the servers run instead of this
 	// host's own network. The caller must close it after the cluster.
 	Network *Network
+	// Simulation, if not nil, runs the servers inside this process. It excludes Binary, MemoryLimit and Network.
+	Simulation Simulation
 
 	// TLS and Token are used for requests to the servers.
 	TLS   *tls.Config
 	Token string
+}
+
+// Simulation runs servers in a simulated network.
+type Simulation interface {
+	process.Simulation
+	// NewAddress returns an unused host:port.
+	NewAddress() string
+	// DialContext connects a client to a server.
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// addresses returns the addresses for count new servers.
+func (o Options) addresses(count int) (all []string, err error) {
+	if o.Simulation == nil {
+		return o.Network.Addresses(count)
+	}
+	for range count {
+		all = append(all, o.Simulation.NewAddress())
+	}
+	return all, nil
 }
 
 // Cluster is a set of list servers, numbered from 1 as in
@@ -83,7 +106,7 @@ func New(o Options) (*Cluster, error) {
 			return nil, err
 		}
 	}
-	servers, err := config.LoadServers(o.File, o.Port)
+	servers, err := config.LoadServers(nil, o.File, o.Port)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +114,13 @@ func New(o Options) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Set: process.NewSet(), options: o, name: name, servers: servers, client: o.Network.Client(o.TLS)}
+	c := &Cluster{options: o, name: name, servers: servers, client: o.Network.Client(o.TLS)}
+	if o.Simulation == nil {
+		c.Set = process.NewSet()
+	} else {
+		c.Set = process.NewSimulatedSet(o.Simulation)
+		c.client.Transport.(*http.Transport).DialContext = o.Simulation.DialContext
+	}
 	c.Logs = o.Dir
 	return c, nil
 }
@@ -101,7 +130,7 @@ func writeFile(o Options) error {
 	if _, err := os.Stat(o.File); err == nil {
 		return nil
 	}
-	addresses, err := o.Network.Addresses(o.Count)
+	addresses, err := o.addresses(o.Count)
 	if err != nil {
 		return err
 	}
@@ -160,7 +189,7 @@ func (c *Cluster) Add() (int, error) {
 	if c.options.Network != nil {
 		return 0, errors.New("cannot add a server to a network of namespaces")
 	}
-	addresses, err := FreeAddresses(1)
+	addresses, err := c.options.addresses(1)
 	if err != nil {
 		return 0, err
 	}
