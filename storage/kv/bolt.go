@@ -107,7 +107,8 @@ func createBolt(path string) error {
 // open opens the file with the given flags. bbolt's own flags would always create it.
 func (d *boltDB) open(flags int) (err error) {
 	d.db, err = bbolt.Open(d.path, system.FileMode, &bbolt.Options{
-		Timeout:         time.Nanosecond, // one attempt at the lock
+		NoSync:          !platform.Of(d.path).NeedsDatabaseSyncs(), // NoGrowSync would also change the size of the file
+		Timeout:         time.Nanosecond,                           // one attempt at the lock
 		PageSize:        boltPageBytes,
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: boltMapBytes,
@@ -275,9 +276,17 @@ func (d *boltDB) Sync() error {
 			if _, err := d.file.WriteAt(page, metaAt(tx)); err != nil {
 				return err
 			}
-			return d.file.Sync()
+			return d.syncFile()
 		})
 	})
+}
+
+// syncFile makes the writes durable that have bypassed bbolt.
+func (d *boltDB) syncFile() error {
+	if d.db.NoSync {
+		return nil
+	}
+	return d.file.Sync()
 }
 
 // metaAt returns the file offset of the meta page of a transaction. The second

@@ -98,7 +98,7 @@ func (d *boltDB) repairPages(want []byte, id uint64) error {
 			if _, err := d.file.WriteAt(page, int64(id)*boltPageBytes); err != nil {
 				return err
 			}
-			if err := d.file.Sync(); err != nil {
+			if err := d.syncFile(); err != nil {
 				return err
 			}
 			d.noteRepaired(id)

@@ -46,6 +46,7 @@ func (v *Volume) OpenFile(path string, flags int) (platform.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	f.inode = system.Inode(info)
+	system.DisableReadAhead(f.Fd()) // each write first reads what it overwrites, and the kernel would fill the cache with the zeros behind that
 	return f, nil
 }
 
