@@ -19,70 +19,73 @@ import (
 
 func TestABackupUnderLoadIsRestoredElsewhere(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
-	s := serve(t, servers.Options{Args: []string{"--checkpoint-bytes", "4000"}})
-	l := s.load(1, 1, 2, 3)
-	l.await(1500) // more than a chunk
-	dir := t.TempDir()
-	file, node := filepath.Join(dir, "list.backup"), freeAddress(t)
-	before := int(l.acked.Load())
-	var made, read store.BackupReport
-	ok(t, json.Unmarshal([]byte(s.paxos("backup", s.File(), file, "--json")), &made))
-	contains(t, s.paxos("backup", s.DataDir(1), file+"-2"), ": valid;")
-	l.await(int64(before) + 5) // appends continue
-	l.stop()
-	ok(t, json.Unmarshal([]byte(s.paxos("backup", "--verify", file, "--json")), &read))
-	if !reflect.DeepEqual(made, read) || int(made.Length) < before {
-		t.Errorf("%d values were acknowledged before; made %+v, read %+v", before, made, read)
-	}
-	failsWith(t, cli.ExitUsage, []string{"backup", s.File(), file}, "there already")
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Args: []string{"--checkpoint-bytes", "4000"}})
+		l := s.load(1, 1, 2, 3)
+		l.await(1500) // more than a chunk
+		dir := t.TempDir()
+		file, node := filepath.Join(dir, "list.backup"), freeAddress(t)
+		before := int(l.acked.Load())
+		var made, read store.BackupReport
+		ok(t, json.Unmarshal([]byte(s.paxos("backup", s.File(), file, "--json")), &made))
+		contains(t, s.paxos("backup", s.DataDir(1), file+"-2"), ": valid;")
+		l.await(int64(before) + 5) // appends continue
+		l.stop()
+		ok(t, json.Unmarshal([]byte(s.paxos("backup", "--verify", file, "--json")), &read))
+		if !reflect.DeepEqual(made, read) || int(made.Length) < before {
+			t.Errorf("%d values were acknowledged before; made %+v, read %+v", before, made, read)
+		}
+		failsWith(t, cli.ExitUsage, []string{"backup", s.File(), file}, "there already")
 
-	// Restore elsewhere, as a new cluster.
-	elsewhere, store := filepath.Join(dir, "elsewhere"), filepath.Join(dir, "store")
-	writeFile(t, elsewhere, node)
-	failsWith(t, cli.ExitUsage, []string{"restore", file, store, "--new-cluster", "--node", node}, "--yes")
-	s.paxos("restore", file, store, "--new-cluster", "--node", node, "--yes")
-	program(t, dir, "server", "--cluster", elsewhere, "--node", node, "--data-dir", store, "--reserve", "0")
-	s.says(numbers(1, int(made.Length)), "list", elsewhere)
-	s.says(strconv.FormatUint(made.Length, 10)+"\n", "append", elsewhere, "7", "--quiet")
+		// Restore elsewhere, as a new cluster.
+		elsewhere, store := filepath.Join(dir, "elsewhere"), filepath.Join(dir, "store")
+		writeFile(t, elsewhere, node)
+		failsWith(t, cli.ExitUsage, []string{"restore", file, store, "--new-cluster", "--node", node}, "--yes")
+		s.paxos("restore", file, store, "--new-cluster", "--node", node, "--yes")
+		s.startOther(elsewhere, node, store)
+		s.says(numbers(1, int(made.Length)), "list", elsewhere)
+		s.says(strconv.FormatUint(made.Length, 10)+"\n", "append", elsewhere, "7", "--quiet")
 
-	// Restore in its own cluster, as a new member.
-	fourth, address := filepath.Join(dir, "fourth"), freeAddress(t)
-	failsWith(t, cli.ExitRefused, []string{"restore", file, fourth, "--cluster", elsewhere, "--node", address, "--yes"})
-	s.paxos("restore", file, fourth, "--cluster", s.File(), "--node", address, "--yes")
-	program(t, dir, "server", "--cluster", s.File(), "--node", address, "--data-dir", fourth, "--reserve", "0")
-	s.settled(s.File(), 1, 2, 3, 4)
-	own := filepath.Join(dir, "own")
-	writeFile(t, own, address)
-	s.says(s.paxos("list", s.File()), "list", own)
+		// Restore in its own cluster, as a new member.
+		fourth, address := filepath.Join(dir, "fourth"), freeAddress(t)
+		failsWith(t, cli.ExitRefused, []string{"restore", file, fourth, "--cluster", elsewhere, "--node", address, "--yes"})
+		s.paxos("restore", file, fourth, "--cluster", s.File(), "--node", address, "--yes")
+		s.startOther(s.File(), address, fourth)
+		s.settled(s.File(), 1, 2, 3, 4)
+		own := filepath.Join(dir, "own")
+		writeFile(t, own, address)
+		s.says(s.paxos("list", s.File()), "list", own)
+	})
 }
 
 func TestADamagedBackupIsRefused(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	s.appendAll(1, 20)
-	dir := t.TempDir()
-	file := filepath.Join(dir, "list.backup")
-	s.paxos("backup", s.Address(1), file)
-	data, err := os.ReadFile(file)
-	ok(t, err)
-	data[len(data)/2] ^= 1
-	ok(t, os.WriteFile(file, data, 0o644))
-	store := filepath.Join(dir, "store")
-	for _, args := range [][]string{
-		{"backup", "--verify", file},
-		{"restore", file, store, "--new-cluster", "--node", "127.0.0.1:1", "--yes"},
-	} {
-		failsWith(t, cli.ExitCorrupt, args, "offset")
-	}
-	if _, err := os.Stat(store); err == nil {
-		t.Error("a store was created")
-	}
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		s.appendAll(1, 20)
+		dir := t.TempDir()
+		file := filepath.Join(dir, "list.backup")
+		s.paxos("backup", s.Address(1), file)
+		data, err := os.ReadFile(file)
+		ok(t, err)
+		data[len(data)/2] ^= 1
+		ok(t, os.WriteFile(file, data, 0o644))
+		store := filepath.Join(dir, "store")
+		for _, args := range [][]string{
+			{"backup", "--verify", file},
+			{"restore", file, store, "--new-cluster", "--node", "127.0.0.1:1", "--yes"},
+		} {
+			failsWith(t, cli.ExitCorrupt, args, "offset")
+		}
+		if _, err := os.Stat(store); err == nil {
+			t.Error("a store was created")
+		}
+	})
 }
 
 // Values of all kinds are exported from one cluster and imported
 // into another one. The import is killed and restarted.
 func TestExportAndImportGoRound(t *testing.T) {
-	from, to := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
+	from, to := serveProcesses(t, servers.Options{Count: 1}), serveProcesses(t, servers.Options{Count: 1})
 	dir := t.TempDir()
 	var text strings.Builder
 	for n := range 12000 {

@@ -18,7 +18,7 @@ func TestAReloadKeepsTheCertificateThatWorks(t *testing.T) {
 	t.Parallel()
 	ca, other := needs.NewAuthority(t, "ca"), needs.NewAuthority(t, "other")
 	cert, key := ca.Issue("server")
-	s := serve(t, servers.Options{Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
+	s := serveProcesses(t, servers.Options{Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
 	now := time.Now().Truncate(time.Second)
 	scraper := &scraper{t: t, client: *s.Client(), check: s.Check} // it trusts only a valid certificate
 	// reload installs a changed certificate, and returns the line that the server logs about it.

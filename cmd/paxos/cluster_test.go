@@ -17,6 +17,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/demo"
 	"paxos/internal/lab/local/cluster"
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/protocol"
 )
 
@@ -68,7 +69,7 @@ func (r roleCluster) printed(learner, lines int) string {
 // command returns the command of a role that the test runs itself, with its own stdin and stdout.
 func (r roleCluster) command(args ...string) *exec.Cmd {
 	r.t.Helper()
-	cmd := exec.CommandContext(r.ctx, os.Args[0], append(args, "--config", r.ConfigPath())...)
+	cmd := ensure.Tied(r.t, exec.CommandContext(r.ctx, os.Args[0], append(args, "--config", r.ConfigPath())...))
 	cmd.Stderr = os.Stderr
 	return cmd
 }

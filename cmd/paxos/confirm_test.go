@@ -41,7 +41,7 @@ func TestASignalAtTheQuestionEndsTheCommand(t *testing.T) {
 	keyboard, _ := needs.Terminal(t) // without any input
 	ctx, cancel := context.WithCancel(t.Context())
 	stderr := &interruptAt{word: `Type "yes"`, interrupt: cancel}
-	code := run(ctx, []string{"restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster"}, keyboard, io.Discard, stderr)
+	code := inProcess(t).run(ctx, []string{"restore", file, dir, "--node", "127.0.0.1:1", "--new-cluster"}, keyboard, io.Discard, stderr)
 	if code != cli.ExitFailed || !strings.Contains(stderr.String(), "nothing was changed") {
 		t.Errorf("exit code %d, %s", code, stderr)
 	}

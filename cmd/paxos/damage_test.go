@@ -51,7 +51,7 @@ func garbleLastBlock(t *testing.T, dir string) (file string) {
 // Only servers 1 and 3 have the values. Server 3 must not help server 2 to an election without them.
 func TestAServerWithAGarbledLastBlockWaitsForTheIntactOneAndRecovers(t *testing.T) {
 	t.Parallel()
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	s.Process(2).Kill()
 	s.led()
 	s.appendAll(1, 80)
@@ -80,52 +80,54 @@ func TestAServerWithAGarbledLastBlockWaitsForTheIntactOneAndRecovers(t *testing.
 
 // A single server would refuse the damaged log at its next start.
 func TestTheScrubberReplacesADamagedLogBeforeItIsNeeded(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{Count: 1, Args: []string{"--scrub-interval", "10ms"}})
-	s.appendAll(1, 80)
-	flip(t, s.DataDir(1), recordsIn(t, s.DataDir(1))[9].At) // not in the last block, which a commit writes again
-	s.untilIntegrity(1, "to repair its store", func(i listclient.Integrity) bool {
-		return i.Repairs > 0 && i.Damaged == 0 && !i.ScrubbedAt.IsZero()
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1, Args: []string{"--scrub-interval", "10ms"}})
+		s.appendAll(1, 80)
+		flip(t, s.DataDir(1), recordsIn(t, s.DataDir(1))[9].At) // not in the last block, which a commit writes again
+		s.untilIntegrity(1, "to repair its store", func(i listclient.Integrity) bool {
+			return i.Repairs > 0 && i.Damaged == 0 && !i.ScrubbedAt.IsZero()
+		})
+		ok(t, s.Restart(1))
+		s.says(numbers(1, 80), "list", s.File())
 	})
-	ok(t, s.Restart(1))
-	s.says(numbers(1, 80), "list", s.File())
 }
 
 func TestTwoWipedServersLeaveTheSurvivorUnchanged(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{})
-	s.Process(2).Kill() // so that server 1 votes for all values, and is bound to a store of server 3
-	s.led()
-	s.appendAll(1, 3)
-	s.has(1, 3)
-	ok(t, s.Process(1).Stop())
-	s.Process(3).Kill()
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		s.Process(2).Kill() // so that server 1 votes for all values, and is bound to a store of server 3
+		s.led()
+		s.appendAll(1, 3)
+		s.has(1, 3)
+		ok(t, s.Process(1).Stop())
+		s.Process(3).Kill()
 
-	original := filepath.Join(t.TempDir(), "server-3")
-	ok(t, os.Rename(s.DataDir(3), original))
-	ok(t, os.RemoveAll(s.DataDir(2)))
-	ok(t, s.Start(2)) // with --init
-	ok(t, s.Start(3))
-	s.led()
-	s.appendAll(101, 120)
-	for i := 2; i <= 3; i++ { // a clean stop writes a checkpoint, which server 1 could install
-		ok(t, s.Process(i).Stop())
-		ok(t, s.Start(i))
-	}
-	s.led()
+		original := filepath.Join(t.TempDir(), "server-3")
+		ok(t, os.Rename(s.DataDir(3), original))
+		ok(t, os.RemoveAll(s.DataDir(2)))
+		ok(t, s.Start(2)) // with --init
+		ok(t, s.Start(3))
+		s.led()
+		s.appendAll(101, 120)
+		for i := 2; i <= 3; i++ { // a clean stop writes a checkpoint, which server 1 could install
+			ok(t, s.Process(i).Stop())
+			ok(t, s.Start(i))
+		}
+		s.led()
 
-	ok(t, s.Start(1))
-	s.reportsProblem(1, "this store knows other stores for member")
-	s.untilIntegrity(1, "to ask for an operator", func(i listclient.Integrity) bool { return i.NeedsOperator })
-	s.says(numbers(1, 3), "list", s.File(), "--server", "1", "--local")
+		ok(t, s.Start(1))
+		s.reportsProblem(1, "this store knows other stores for member")
+		s.untilIntegrity(1, "to ask for an operator", func(i listclient.Integrity) bool { return i.NeedsOperator })
+		s.says(numbers(1, 3), "list", s.File(), "--server", "1", "--local")
 
-	// One of the original folders makes a majority again.
-	s.Process(2).Kill()
-	s.Process(3).Kill()
-	ok(t, os.RemoveAll(s.DataDir(3)))
-	ok(t, os.Rename(original, s.DataDir(3)))
-	ok(t, s.Start(3))
-	s.appendAll(4, 5)
-	s.says(numbers(1, 5), "list", s.File(), "--server", "1")
-	s.untilIntegrity(1, "to have no problem", func(i listclient.Integrity) bool { return i.Problem == "" })
+		// One of the original folders makes a majority again.
+		s.Process(2).Kill()
+		s.Process(3).Kill()
+		ok(t, os.RemoveAll(s.DataDir(3)))
+		ok(t, os.Rename(original, s.DataDir(3)))
+		ok(t, s.Start(3))
+		s.appendAll(4, 5)
+		s.says(numbers(1, 5), "list", s.File(), "--server", "1")
+		s.untilIntegrity(1, "to have no problem", func(i listclient.Integrity) bool { return i.Problem == "" })
+	})
 }

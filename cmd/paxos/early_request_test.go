@@ -12,7 +12,7 @@ import (
 // A proxy does not repeat a POST, so a server that has accepted one must not refuse it because it is starting.
 func TestAnAppendWaitsForAServerThatDetectsItsLine(t *testing.T) {
 	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	ok(t, s.Process(1).Stop())
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // a line that prolongs the detection
 	ok(t, err)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/local/servers"
 	"paxos/protocol"
 )
 
@@ -22,7 +23,7 @@ func (s serving) others(than int) (all []int) {
 // The other servers would time out only after an hour, so they must notice the closed connections.
 // The tests of package node show in simulated time how soon they do.
 func TestAKilledLeaderIsReplacedWithoutATimeout(t *testing.T) {
-	s := serveWithPatientFollowers(t)
+	s := serveProcesses(t, servers.Options{}).withPatientFollowers()
 	for _, i := range s.others(1) {
 		l := s.load(1, i) // a server that passes on an append has heard from its leader
 		l.await(10)

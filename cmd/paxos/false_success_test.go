@@ -18,7 +18,7 @@ import (
 func TestAnInterruptedOutputIsASuccessOnlyIfItHasNoEnd(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	s.paxos("append", s.File(), "1")
 	r := start(t)
 	r.submit("1\n")
@@ -34,13 +34,13 @@ func TestAnInterruptedOutputIsASuccessOnlyIfItHasNoEnd(t *testing.T) {
 			t.Parallel()
 			ctx, interrupt := context.WithCancel(t.Context())
 			defer interrupt()
-			stuck := outputFunc(func([]byte) (int, error) {
+			stuck := writerFunc(func([]byte) (int, error) {
 				interrupt()
 				<-t.Context().Done()
 				return 0, syscall.EPIPE
 			})
 			var stderr strings.Builder
-			if code := run(ctx, c.args, nil, stuck, &stderr); code != c.want {
+			if code := inProcess(t).run(ctx, c.args, nil, stuck, &stderr); code != c.want {
 				t.Errorf("%v: exit code %d: %s", c.args, code, &stderr)
 			}
 		})
@@ -48,15 +48,16 @@ func TestAnInterruptedOutputIsASuccessOnlyIfItHasNoEnd(t *testing.T) {
 }
 
 func TestTheStatusOfTwoListsFails(t *testing.T) {
-	t.Parallel()
-	a, b := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
-	both := filepath.Join(t.TempDir(), "servers")
-	ok(t, os.WriteFile(both, []byte(a.Address(1)+"\n"+b.Address(1)+"\n"), 0o600))
-	why := "the servers " + a.Address(1) + " and " + b.Address(1) + " lead different lists"
-	status := []string{"status", both, "--timeout", "60"}
-	contains(t, ends(t, cli.ExitFailed, why, status...), why)
-	inJSON := ends(t, cli.ExitFailed, why, append(status, "--json")...)
-	contains(t, inJSON, `{"leader":0,`)
-	contains(t, inJSON, `"error":"`+why)
-	endsWithoutReader(t, cli.ExitFailed, status...)
+	simulate(t, func(t *testing.T) {
+		a, b := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
+		both := filepath.Join(t.TempDir(), "servers")
+		ok(t, os.WriteFile(both, []byte(a.Address(1)+"\n"+b.Address(1)+"\n"), 0o600))
+		why := "the servers " + a.Address(1) + " and " + b.Address(1) + " lead different lists"
+		status := []string{"status", both, "--timeout", "60"}
+		contains(t, ends(t, cli.ExitFailed, why, status...), why)
+		inJSON := ends(t, cli.ExitFailed, why, append(status, "--json")...)
+		contains(t, inJSON, `{"leader":0,`)
+		contains(t, inJSON, `"error":"`+why)
+		endsWithoutReader(t, cli.ExitFailed, status...)
+	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 )
 
 func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
@@ -42,27 +43,29 @@ func TestMistakesGetASuggestionOrTheUsage(t *testing.T) {
 }
 
 func TestTheCallOfTheOldClientGetsAnAppendThatWorks(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	t.Chdir(t.TempDir())
-	host, port, _ := strings.Cut(s.Address(1), ":")
-	writeFile(t, "servers", s.Address(1))
-	writeFile(t, "hosts", host)
-	for _, c := range [][2]string{
-		{"servers 1", "[1]\n"},
-		{"hosts --port " + port + " --server 1 2", "[1, 2]\n"},
-		{"--server 1 servers -3", "[1, 2, -3]\n"},
-	} {
-		wrongUsage(t, [][2]string{{"client " + c[0], ": paxos append " + c[0] + "\n"}})
-		s.says(c[1], strings.Fields("append "+c[0])...)
-	}
-	if _, _, stderr := call(t, "", "client", "my servers", "1"); !strings.Contains(stderr, "paxos append 'my servers' 1\n") {
-		t.Errorf("the file is not quoted: %s", stderr)
-	}
-	for _, args := range []string{"client", "client 1 paxos.conf --port 1", "client --id 1 paxos.conf 1", "learner servers 1"} {
-		if code, _, stderr := call(t, "", strings.Fields(args)...); code != cli.ExitUsage || strings.Contains(stderr, "append") {
-			t.Errorf("paxos %s is not a call of the old client, but exits with %d: %s", args, code, stderr)
+	testbed.Test(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		t.Chdir(t.TempDir())
+		host, port, _ := strings.Cut(s.Address(1), ":")
+		writeFile(t, "servers", s.Address(1))
+		writeFile(t, "hosts", host)
+		for _, c := range [][2]string{
+			{"servers 1", "[1]\n"},
+			{"hosts --port " + port + " --server 1 2", "[1, 2]\n"},
+			{"--server 1 servers -3", "[1, 2, -3]\n"},
+		} {
+			wrongUsage(t, [][2]string{{"client " + c[0], ": paxos append " + c[0] + "\n"}})
+			s.says(c[1], strings.Fields("append "+c[0])...)
 		}
-	}
+		if _, _, stderr := call(t, "", "client", "my servers", "1"); !strings.Contains(stderr, "paxos append 'my servers' 1\n") {
+			t.Errorf("the file is not quoted: %s", stderr)
+		}
+		for _, args := range []string{"client", "client 1 paxos.conf --port 1", "client --id 1 paxos.conf 1", "learner servers 1"} {
+			if code, _, stderr := call(t, "", strings.Fields(args)...); code != cli.ExitUsage || strings.Contains(stderr, "append") {
+				t.Errorf("paxos %s is not a call of the old client, but exits with %d: %s", args, code, stderr)
+			}
+		}
+	})
 }
 
 func TestEveryMistypedCommandGetsASuggestion(t *testing.T) {
@@ -122,32 +125,33 @@ func TestEveryCommandWithJSONTakesAllItsSpellings(t *testing.T) {
 }
 
 func TestOtherSpellingsPrintTheSame(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{})
-	s.says("[7]\n", "append", s.Address(1), "7")
-	s.says("7\n", "list", "http://"+s.Address(2)+"/")
-	s.says("7\n", "export", "127.0.0.1:1,"+s.Address(3))
-	s.says("ok\n", "health", s.URL(1, ""))
-	s.says(s.paxos("version"), "--version")
-	if code, out, _ := call(t, "", "list", "https://"+s.Address(1), "--timeout", "0.2"); code != cli.ExitFailed {
-		t.Errorf("https was read without TLS: exit code %d, %s", code, out)
-	}
-	alias := strings.Replace(s.Address(1), "127.0.0.1", "localhost", 1)
-	if _, table, _ := call(t, "", "status", alias, "--timeout", "20"); strings.Count(table, "\n1 ") != 1 || !strings.Contains(table, s.Address(3)) {
-		t.Errorf("want each member once:\n%s", table)
-	}
-
-	// A running store has decisions beyond its checkpoint.
-	store := s.paxos("inspect", s.DataDir(1))
-	if !regexp.MustCompile(`applied +[1-9]`).MatchString(store) {
-		t.Errorf("the append is not shown as applied:\n%s", store)
-	}
-	ok(t, s.Stop())
-	for command, dir := range map[string]string{"store": s.DataDir(1), "diff": s.Dir()} {
-		before, _, found := strings.Cut(s.paxos("inspect", dir, "--json"), ",\n  \"overview\": {")
-		if want := s.paxos("inspect", command, dir, "--output", "json"); !found || before+"\n}\n" != want {
-			t.Errorf("want the object of %s, and then the overview:\n%s\ngot:\n%s", command, want, before)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		s.says("[7]\n", "append", s.Address(1), "7")
+		s.says("7\n", "list", "http://"+s.Address(2)+"/")
+		s.says("7\n", "export", "127.0.0.1:1,"+s.Address(3))
+		s.says("ok\n", "health", s.URL(1, ""))
+		s.says(s.paxos("version"), "--version")
+		if code, out, _ := call(t, "", "list", "https://"+s.Address(1), "--timeout", "0.2"); code != cli.ExitFailed {
+			t.Errorf("https was read without TLS: exit code %d, %s", code, out)
 		}
-	}
-	contains(t, s.paxos("inspect", s.Dir()), "stopped cleanly")
+		alias := strings.Replace(s.Address(1), "127.0.0.1", "localhost", 1)
+		if _, table, _ := call(t, "", "status", alias, "--timeout", "20"); strings.Count(table, "\n1 ") != 1 || !strings.Contains(table, s.Address(3)) {
+			t.Errorf("want each member once:\n%s", table)
+		}
+
+		// A running store has decisions beyond its checkpoint.
+		store := s.paxos("inspect", s.DataDir(1))
+		if !regexp.MustCompile(`applied +[1-9]`).MatchString(store) {
+			t.Errorf("the append is not shown as applied:\n%s", store)
+		}
+		ok(t, s.Stop())
+		for command, dir := range map[string]string{"store": s.DataDir(1), "diff": s.Dir()} {
+			before, _, found := strings.Cut(s.paxos("inspect", dir, "--json"), ",\n  \"overview\": {")
+			if want := s.paxos("inspect", command, dir, "--output", "json"); !found || before+"\n}\n" != want {
+				t.Errorf("want the object of %s, and then the overview:\n%s\ngot:\n%s", command, want, before)
+			}
+		}
+		contains(t, s.paxos("inspect", s.Dir()), "stopped cleanly")
+	})
 }

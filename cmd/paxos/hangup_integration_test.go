@@ -62,7 +62,7 @@ func TestAHangupRenewsCertificatesAndToken(t *testing.T) {
 	cert, key := before.Issue("server")
 	after.Issue("server")
 	token := tokenFile(t, "first")
-	s := serve(t, servers.Options{
+	s := serveProcesses(t, servers.Options{
 		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", before.Path("ca.pem"), "--token-file", token},
 		TLS:  &tls.Config{RootCAs: before.Pool()}, Token: "first",
 	})

@@ -43,7 +43,7 @@ func paged(t *testing.T, pause func(), args ...string) (code int, stdout, stderr
 	t.Helper()
 	out := &pager{pause: pause}
 	var errOut bytes.Buffer
-	code = run(t.Context(), args, strings.NewReader(""), out, &errOut)
+	code = inProcess(t).run(t.Context(), args, strings.NewReader(""), out, &errOut)
 	return code, out.out.String(), errOut.String()
 }
 
@@ -74,7 +74,7 @@ func TestAnInterruptedCopyOfAFolderLeavesNoFile(t *testing.T) {
 	cancel()
 	for _, args := range [][]string{{"backup", dir, filepath.Join(files, "backup")}, {"export", dir, "--out", filepath.Join(files, "export")}} {
 		var stderr bytes.Buffer
-		code := run(ctx, args, strings.NewReader(""), io.Discard, &stderr)
+		code := inProcess(t).run(ctx, args, strings.NewReader(""), io.Discard, &stderr)
 		if left, _ := os.ReadDir(files); code != cli.ExitFailed || len(left) > 0 || !strings.Contains(stderr.String(), "interrupted") {
 			t.Errorf("%s: exit code %d, files %v: %s", args[0], code, left, &stderr)
 		}

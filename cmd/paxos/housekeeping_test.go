@@ -16,6 +16,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/folder/datadir"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/server/listclient"
 	"paxos/server/value"
@@ -23,13 +24,18 @@ import (
 	"paxos/wal"
 )
 
-// housekeeping is three servers whose stores have every kind of file: old segments, of which each chunk
-// needs several, a prepared one, and a spare. Each case begins with a copy of these stores.
+// savedStores are those of three stopped servers, with every kind of file: old segments,
+// of which each chunk needs several, a prepared one, and a spare.
+type savedStores struct {
+	dir  string   // of the cluster
+	want []string // the acknowledged values that are not trimmed, in no order
+}
+
+// housekeeping is one case, which begins with a copy of the saved stores.
 type housekeeping struct {
 	serving
-	saved string   // has the copies
-	file  string   // names the servers that run
-	want  []string // the acknowledged values that are not trimmed, in no order
+	file string   // names the servers that run
+	want []string // the acknowledged values that are not trimmed, in no order
 }
 
 const (
@@ -39,49 +45,46 @@ const (
 
 func keptValue(n int) string { return fmt.Sprintf("%0*d", keptValueBytes, n) }
 
-func newHousekeeping(t *testing.T) *housekeeping {
-	h := &housekeeping{serving: serve(t, servers.Options{}), saved: t.TempDir()}
-	h.ctx, h.file = t.Context(), h.File()
-	h.appendKept(0, keptFrom)
-	h.appendKept(keptFrom, keptUpTo)
-	h.paxos("trim", h.File(), "--before", fmt.Sprint(keptFrom), "--yes")
-	for i := 1; i <= 3; i++ {
-		h.until("the trim to leave a spare", func() bool {
-			spares, _ := filepath.Glob(filepath.Join(h.DataDir(i), datadir.Log, "*.spare"))
-			return len(spares) > 0
-		})
-	}
-	h.stopAll()
-	for i := 1; i <= 3; i++ {
-		ok(t, os.CopyFS(filepath.Join(h.saved, fmt.Sprint(i)), os.DirFS(h.DataDir(i))))
-	}
-	return h
-}
-
-// reset returns the cluster for one case, with its servers stopped.
-func (h housekeeping) reset(t *testing.T) *housekeeping {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	h.t, h.ctx, h.want = t, ctx, slices.Clone(h.want)
-	t.Cleanup(func() {
-		cancel()
+func saveStores(t *testing.T) savedStores {
+	saved := savedStores{dir: t.TempDir()}
+	testbed.Test(t, func(t *testing.T) {
+		h := &housekeeping{serving: serve(t, servers.Options{})}
+		h.appendKept(0, keptFrom)
+		h.appendKept(keptFrom, keptUpTo)
+		h.paxos("trim", h.File(), "--before", fmt.Sprint(keptFrom), "--yes")
 		for i := 1; i <= 3; i++ {
-			h.Process(i).ExpectExit()
-			h.Process(i).Kill()
+			h.until("the trim to leave a spare", func() bool {
+				spares, _ := filepath.Glob(filepath.Join(h.DataDir(i), datadir.Log, "*.spare"))
+				return len(spares) > 0
+			})
 		}
+		h.stopAll()
+		ok(t, os.CopyFS(saved.dir, os.DirFS(h.Dir())))
+		saved.want = h.want
 	})
-	for i := 1; i <= 3; i++ {
-		ok(t, os.RemoveAll(h.DataDir(i)))
-		ok(t, os.CopyFS(h.DataDir(i), os.DirFS(filepath.Join(h.saved, fmt.Sprint(i)))))
-		ok(t, os.Truncate(h.LogPath(i), 0))
+	if t.Failed() {
+		t.FailNow()
 	}
-	return &h
+	return saved
 }
 
-// files returns the names of all that the stopped stores have, and of the socket of a running one.
-func (h *housekeeping) files() []string {
+// try runs one case in simulated time. Its servers have not started.
+func (s savedStores) try(t *testing.T, test func(*testing.T, *housekeeping)) {
+	simulate(t, func(t *testing.T) {
+		dir := t.TempDir()
+		ok(t, os.CopyFS(dir, os.DirFS(s.dir)))
+		cluster := simulatedServers(t, servers.Options{Dir: dir})
+		test(t, &housekeeping{serving: cluster, file: cluster.File(), want: slices.Clone(s.want)})
+	})
+}
+
+func (s savedStores) store(i int) string { return filepath.Join(s.dir, fmt.Sprint("server-", i)) }
+
+// files returns the names of all that the stores have, and of the socket of a running one.
+func (s savedStores) files(t *testing.T) []string {
 	names := []string{datadir.Socket}
 	for i := 1; i <= 3; i++ {
-		ok(h.t, fs.WalkDir(os.DirFS(h.DataDir(i)), ".", func(name string, _ fs.DirEntry, err error) error {
+		ok(t, fs.WalkDir(os.DirFS(s.store(i)), ".", func(name string, _ fs.DirEntry, err error) error {
 			names = append(names, name)
 			return err
 		}))
@@ -92,8 +95,7 @@ func (h *housekeeping) files() []string {
 
 // appendKept appends values until a majority has exited, and records the acknowledged ones.
 func (h *housekeeping) appendKept(from, to int) {
-	c, err := listclient.New(listclient.Config{Servers: h.Addresses()})
-	ok(h.t, err)
+	c := h.connect(h.Addresses()...)
 	defer c.Close()
 	ctx, cancel := context.WithCancel(h.ctx)
 	defer cancel()
@@ -203,7 +205,7 @@ func (h *housekeeping) followRemedy(refused []int) bool {
 		switch {
 		case code == cli.ExitOK:
 			h.file = h.naming(1)
-			program(h.t, h.t.TempDir(), "server", "--cluster", h.file, "--node", h.Address(1), "--data-dir", folders[named], "--reserve", "0")
+			h.startOther(h.file, h.Address(1), folders[named])
 			return true
 		case strings.Contains(stderr, "leave this folder out"):
 			folders = slices.Delete(folders, named, named+1)
@@ -252,11 +254,11 @@ func (h *housekeeping) deleteAndRecover(running bool, files map[int]string) (ref
 }
 
 // storesWithValuesIn returns in how many saved stores a file may have the only copy of a value, or of its place.
-func (h *housekeeping) storesWithValuesIn(name string) (n int) {
+func (s savedStores) storesWithValuesIn(t *testing.T, name string) (n int) {
 	for i := 1; i <= 3; i++ {
-		log := filepath.Join(h.saved, fmt.Sprint(i), datadir.Log)
+		log := filepath.Join(s.store(i), datadir.Log)
 		found := name == datadir.Database || name == datadir.Log
-		ok(h.t, wal.Inspect(wal.Options{FS: vfs.OS{}, Dir: log}, wal.Position{}, func(f wal.Found) error {
+		ok(t, wal.Inspect(wal.Options{FS: vfs.OS{}, Dir: log}, wal.Position{}, func(f wal.Found) error {
 			found = found || f.Kind == wal.KindRecord && name == wal.SegmentPath(datadir.Log, f.At.Segment)
 			return nil
 		}))
@@ -269,30 +271,31 @@ func (h *housekeeping) storesWithValuesIn(name string) (n int) {
 
 func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
 	needs.LongRun(t)
+	t.Parallel()
+	all := saveStores(t)
 	for _, running := range []bool{true, false} {
 		for _, members := range [][]int{{1}, {1, 2}, {1, 2, 3}} {
 			t.Run(fmt.Sprintf("running %v on %d", running, len(members)), func(t *testing.T) {
-				t.Parallel()
-				all := newHousekeeping(t)
-				for _, name := range all.files() {
-					holders := all.storesWithValuesIn(name)
+				for _, name := range all.files(t) {
+					holders := all.storesWithValuesIn(t, name)
 					if len(members) == 2 && holders == 0 { // the other two cases show that it is harmless
 						continue
 					}
 					t.Run(name, func(t *testing.T) {
-						h := all.reset(t)
-						files := map[int]string{}
-						for _, i := range members {
-							files[i] = name
-						}
-						refused, recovered := h.deleteAndRecover(running, files)
-						switch {
-						case holders == 0 && name != datadir.Identity && len(refused) > 0:
-							t.Errorf("servers %v do not start without it", refused)
-						case holders == 3 && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
-						case !recovered:
-							t.Errorf("values are lost after servers %v were refused", refused)
-						}
+						all.try(t, func(t *testing.T, h *housekeeping) {
+							files := map[int]string{}
+							for _, i := range members {
+								files[i] = name
+							}
+							refused, recovered := h.deleteAndRecover(running, files)
+							switch {
+							case holders == 0 && name != datadir.Identity && len(refused) > 0:
+								t.Errorf("servers %v do not start without it", refused)
+							case holders == 3 && len(members) == 3 && len(refused) > 1: // no copy is left, and the servers have said so
+							case !recovered:
+								t.Errorf("values are lost after servers %v were refused", refused)
+							}
+						})
 					})
 				}
 			})
@@ -301,10 +304,10 @@ func TestEachFileOfAStoreIsDeletedInTurn(t *testing.T) {
 }
 
 // oldSegments returns the names of the segments that all servers have, the oldest first.
-func (h *housekeeping) oldSegments() []string {
-	return slices.DeleteFunc(h.files(), func(name string) bool {
+func (s savedStores) oldSegments(t *testing.T) []string {
+	return slices.DeleteFunc(s.files(t), func(name string) bool {
 		return filepath.Ext(name) != ".wal" || slices.ContainsFunc([]int{1, 2, 3}, func(i int) bool {
-			_, err := os.Stat(filepath.Join(h.DataDir(i), name))
+			_, err := os.Stat(filepath.Join(s.store(i), name))
 			return err != nil
 		})
 	})
@@ -313,33 +316,35 @@ func (h *housekeeping) oldSegments() []string {
 // The segments are neighbors, so one chunk is damaged in all stores.
 func TestServersThatEachLackAnotherSegmentGetAllValuesBack(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
-	h := newHousekeeping(t).reset(t)
-	old := h.oldSegments()
-	if refused, recovered := h.deleteAndRecover(false, map[int]string{1: old[0], 2: old[1], 3: old[2]}); len(refused) != 3 || !recovered {
-		t.Errorf("refused: %v; recovered: %v", refused, recovered)
-	}
+	all := saveStores(t)
+	old := all.oldSegments(t)
+	all.try(t, func(t *testing.T, h *housekeeping) {
+		if refused, recovered := h.deleteAndRecover(false, map[int]string{1: old[0], 2: old[1], 3: old[2]}); len(refused) != 3 || !recovered {
+			t.Errorf("refused: %v; recovered: %v", refused, recovered)
+		}
+	})
 }
 
 func TestAServerThatHasHealedADeletedSegmentStartsAgain(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
-	all := newHousekeeping(t)
-	old := all.oldSegments()
+	all := saveStores(t)
+	old := all.oldSegments(t)
 	for _, name := range []string{old[0], old[2]} {
 		t.Run(name, func(t *testing.T) {
-			h := all.reset(t)
-			h.start(1, 2, 3)
-			h.until("server 1 to be ready", func() bool { return h.Ready(h.ctx, 1) })
-			ok(t, os.Remove(filepath.Join(h.DataDir(1), name)))
-			h.untilIntegrity(1, "to heal", func(i listclient.Integrity) bool { return i.Repairs > 0 && i.Damaged == 0 })
-			h.until("its store to be whole", func() bool {
-				code, _, _ := inspected(t, "verify", h.DataDir(1))
-				return code == cli.ExitOK
+			all.try(t, func(t *testing.T, h *housekeeping) {
+				h.start(1, 2, 3)
+				h.until("server 1 to be ready", func() bool { return h.Ready(h.ctx, 1) })
+				ok(t, os.Remove(filepath.Join(h.DataDir(1), name)))
+				h.untilIntegrity(1, "to heal", func(i listclient.Integrity) bool { return i.Repairs > 0 && i.Damaged == 0 })
+				h.until("its store to be whole", func() bool {
+					code, _, _ := inspected(t, "verify", h.DataDir(1))
+					return code == cli.ExitOK
+				})
+				if refused := h.restart(); len(refused) > 0 || h.lacking(1) > 0 {
+					t.Errorf("refused: %v", refused)
+				}
 			})
-			if refused := h.restart(); len(refused) > 0 || h.lacking(1) > 0 {
-				t.Errorf("refused: %v", refused)
-			}
 		})
 	}
 }

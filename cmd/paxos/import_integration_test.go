@@ -16,7 +16,7 @@ import (
 
 func TestTheRemedyForAJournalOfBrokenUTF16DoublesNothing(t *testing.T) {
 	needs.Programs(t, "iconv")
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	t.Chdir(t.TempDir())
 	flags := []string{"--format", "text", "--lenient"}
 	importLog := append([]string{"import", s.File(), "log"}, flags...)

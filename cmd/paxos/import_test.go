@@ -13,113 +13,122 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/protocol"
 )
 
 func TestAnImportTakesJSONAndPlainTextInEitherOrderOfArguments(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	t.Chdir(t.TempDir())
-	cluster := s.File()
-	for _, c := range []struct{ name, text, args, want string }{
-		{"words", "plain \ttext \r\n\r\n42\r\n\"\r\n\r\n", "CLUSTER words", `"plain \ttext "` + "\n" + `""` + "\n" + `"42"` + "\n" + `"\""`},
-		{"json", "42\n\"words\"\n{\"index\": 7, \"value\": -1}\n\n \n", "CLUSTER json --format json", "42\n\"words\"\n-1"},
-		{"older", "43", "older CLUSTER", "43"},
-		{"numbers", "44\nfour", "CLUSTER numbers --format text", `"44"` + "\n" + `"four"`},
-		{"older text", "alpha\nbeta", "- CLUSTER --journal j1", `"alpha"` + "\n" + `"beta"`},
-		{"stdin", "45\n", "CLUSTER - --journal j2 --format json", "45"},
-		{"utf16", "\xFF\xFEh\x00\xFC\x00\r\x00\n\x00", "CLUSTER utf16", `"hü"`},
-		{"mac", "one\rtwo\r", "CLUSTER mac", `"one"` + "\n" + `"two"`},
-	} {
-		writeFile(t, c.name, c.text)
-		before := strings.Count(s.paxos("list", cluster), "\n")
-		given(t, c.text, arguments("import "+c.args, "CLUSTER", cluster)...)
-		got := strings.Split(s.paxos("list", cluster), "\n")[before:]
-		if strings.Join(got, "\n") != c.want+"\n" {
-			t.Errorf("%s: the list got %q, want %q", c.name, got, c.want)
+	testbed.Test(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		t.Chdir(t.TempDir())
+		cluster := s.File()
+		for _, c := range []struct{ name, text, args, want string }{
+			{"words", "plain \ttext \r\n\r\n42\r\n\"\r\n\r\n", "CLUSTER words", `"plain \ttext "` + "\n" + `""` + "\n" + `"42"` + "\n" + `"\""`},
+			{"json", "42\n\"words\"\n{\"index\": 7, \"value\": -1}\n\n \n", "CLUSTER json --format json", "42\n\"words\"\n-1"},
+			{"older", "43", "older CLUSTER", "43"},
+			{"numbers", "44\nfour", "CLUSTER numbers --format text", `"44"` + "\n" + `"four"`},
+			{"older text", "alpha\nbeta", "- CLUSTER --journal j1", `"alpha"` + "\n" + `"beta"`},
+			{"stdin", "45\n", "CLUSTER - --journal j2 --format json", "45"},
+			{"utf16", "\xFF\xFEh\x00\xFC\x00\r\x00\n\x00", "CLUSTER utf16", `"hü"`},
+			{"mac", "one\rtwo\r", "CLUSTER mac", `"one"` + "\n" + `"two"`},
+		} {
+			writeFile(t, c.name, c.text)
+			before := strings.Count(s.paxos("list", cluster), "\n")
+			given(t, c.text, arguments("import "+c.args, "CLUSTER", cluster)...)
+			got := strings.Split(s.paxos("list", cluster), "\n")[before:]
+			if strings.Join(got, "\n") != c.want+"\n" {
+				t.Errorf("%s: the list got %q, want %q", c.name, got, c.want)
+			}
 		}
-	}
-	before := s.paxos("list", cluster)
-	for text, want := range map[string]string{
-		"1\nnone\n":          "line 2",
-		"[\n7\n]\n":          "--format text",
-		"1\n{\"value\":2}\n": "--format values keeps the objects, and --format json unwraps an export",
-		"3.5\n3.\n":          "line 2",
-		"gr\xFCn\n":          `line 1: not UTF-8 (byte 0xFC), but perhaps a legacy encoding like Windows-1252`,
-		"ok\n\xFF\xFE":       "line 2: not UTF-8",
-		"  \n1\n":            "--format",
-		"a\x00\n\x00":        "line 1: NUL byte, so the file is probably UTF-16 without a byte-order mark, or UTF-32: save the file as UTF-8",
-	} {
-		writeFile(t, "bad", text)
-		failsWith(t, cli.ExitFailed, []string{"import", cluster, "bad"}, want)
-	}
-	if after := s.paxos("list", cluster); after != before {
-		t.Errorf("refused files appended %q", after[len(before):])
-	}
+		before := s.paxos("list", cluster)
+		for text, want := range map[string]string{
+			"1\nnone\n":          "line 2",
+			"[\n7\n]\n":          "--format text",
+			"1\n{\"value\":2}\n": "--format values keeps the objects, and --format json unwraps an export",
+			"3.5\n3.\n":          "line 2",
+			"gr\xFCn\n":          `line 1: not UTF-8 (byte 0xFC), but perhaps a legacy encoding like Windows-1252`,
+			"ok\n\xFF\xFE":       "line 2: not UTF-8",
+			"  \n1\n":            "--format",
+			"a\x00\n\x00":        "line 1: NUL byte, so the file is probably UTF-16 without a byte-order mark, or UTF-32: save the file as UTF-8",
+		} {
+			writeFile(t, "bad", text)
+			failsWith(t, cli.ExitFailed, []string{"import", cluster, "bad"}, want)
+		}
+		if after := s.paxos("list", cluster); after != before {
+			t.Errorf("refused files appended %q", after[len(before):])
+		}
+	})
 }
 
 func TestAnImportTakesTheClusterFromAPipe(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	t.Chdir(t.TempDir())
-	writeFile(t, "values", "46\n")
-	ok(t, syscall.Mkfifo("cluster", 0o600))
-	go func() { _ = os.WriteFile("cluster", []byte(readFile(t, s.File())), 0) }()
-	given(t, "", "import", "cluster", "values")
-	s.says("46\n", "list", s.File())
+	testbed.Test(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		t.Chdir(t.TempDir())
+		writeFile(t, "values", "46\n")
+		ok(t, syscall.Mkfifo("cluster", 0o600))
+		go func() { _ = os.WriteFile("cluster", []byte(readFile(t, s.File())), 0) }()
+		given(t, "", "import", "cluster", "values")
+		s.says("46\n", "list", s.File())
+	})
 }
 
 func TestAnImportReportsWhenItTakesValuesOutOfObjects(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	const note = `line 2 looks like a line of 'paxos export', so only the field "value" of each object is imported`
-	for i, c := range []struct {
-		object, format, want string
-		noted                bool
-	}{
-		{`{"index":17,"value":21.5}`, "json", `21.5`, true},
-		{`{"value":21.5}`, "json", `21.5`, true},
-		{`{"index":17,"value":21.5}`, "values", `{"index":17,"value":21.5}`, false},
-		{`{"Index":17,"Value":21.5}`, "auto", `{"Index":17,"Value":21.5}`, false},
-	} {
-		file := filepath.Join(t.TempDir(), "values")
-		writeFile(t, file, "7\n"+c.object+"\n"+c.object+"\n")
-		code, _, stderr := call(t, "", "import", s.File(), file, "--format", c.format)
-		if notes := strings.Count(stderr, note); code != cli.ExitOK || notes > 1 || (notes == 1) != c.noted {
-			t.Errorf("%s as %s: exit code %d, %q", c.object, c.format, code, stderr)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		const note = `line 2 looks like a line of 'paxos export', so only the field "value" of each object is imported`
+		for i, c := range []struct {
+			object, format, want string
+			noted                bool
+		}{
+			{`{"index":17,"value":21.5}`, "json", `21.5`, true},
+			{`{"value":21.5}`, "json", `21.5`, true},
+			{`{"index":17,"value":21.5}`, "values", `{"index":17,"value":21.5}`, false},
+			{`{"Index":17,"Value":21.5}`, "auto", `{"Index":17,"Value":21.5}`, false},
+		} {
+			file := filepath.Join(t.TempDir(), "values")
+			writeFile(t, file, "7\n"+c.object+"\n"+c.object+"\n")
+			code, _, stderr := call(t, "", "import", s.File(), file, "--format", c.format)
+			if notes := strings.Count(stderr, note); code != cli.ExitOK || notes > 1 || (notes == 1) != c.noted {
+				t.Errorf("%s as %s: exit code %d, %q", c.object, c.format, code, stderr)
+			}
+			s.says("7\n"+c.want+"\n"+c.want+"\n", "list", s.File(), "--from", fmt.Sprint(3*i))
 		}
-		s.says("7\n"+c.want+"\n"+c.want+"\n", "list", s.File(), "--from", fmt.Sprint(3*i))
-	}
+	})
 }
 
 func TestObjectsThatResembleWrappersSurviveExportAndImport(t *testing.T) {
-	s, other := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
-	objects := []string{`{"a":1}`, `{"index":17,"value":21.5}`, `{"Index":17,"Value":21.5}`, `{"value":1,"value":2}`, `{"index":"DAX","value":1}`}
-	for _, object := range objects {
-		s.paxos("append", s.File(), object, "--quiet")
-	}
-	want := ""
-	for first := range objects { // the first object decides how all are read
-		for _, indexes := range []string{"--indexes=false", "--indexes=true"} {
-			file := filepath.Join(t.TempDir(), "values")
-			_, _, advice := call(t, "", "export", s.File(), "--timeout", "180", "--from", fmt.Sprint(first), indexes, "--out", file)
-			args := []string{"import", other.File(), file}
-			if strings.Contains(advice, "--format json") {
-				failsWith(t, cli.ExitFailed, append(args, "--timeout", "180"), "--format json unwraps an export")
-				args = append(args, "--format", "json")
-			}
-			other.paxos(args...)
-			want += strings.Join(objects[first:], "\n") + "\n"
+	simulate(t, func(t *testing.T) {
+		s, other := serve(t, servers.Options{Count: 1}), serve(t, servers.Options{Count: 1})
+		objects := []string{`{"a":1}`, `{"index":17,"value":21.5}`, `{"Index":17,"Value":21.5}`, `{"value":1,"value":2}`, `{"index":"DAX","value":1}`}
+		for _, object := range objects {
+			s.paxos("append", s.File(), object, "--quiet")
 		}
-	}
-	other.says(want, "list", other.File())
+		want := ""
+		for first := range objects { // the first object decides how all are read
+			for _, indexes := range []string{"--indexes=false", "--indexes=true"} {
+				file := filepath.Join(t.TempDir(), "values")
+				_, _, advice := call(t, "", "export", s.File(), "--timeout", "180", "--from", fmt.Sprint(first), indexes, "--out", file)
+				args := []string{"import", other.File(), file}
+				if strings.Contains(advice, "--format json") {
+					failsWith(t, cli.ExitFailed, append(args, "--timeout", "180"), "--format json unwraps an export")
+					args = append(args, "--format", "json")
+				}
+				other.paxos(args...)
+				want += strings.Join(objects[first:], "\n") + "\n"
+			}
+		}
+		other.says(want, "list", other.File())
+	})
 }
 
 func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	dir := t.TempDir()
 	path := filepath.Join(dir, "pipe")
 	ok(t, syscall.Mkfifo(path, 0o600))
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
-	if code := run(interrupted, []string{"import", s.File(), path}, nil, io.Discard, io.Discard); code != cli.ExitFailed {
+	if code := inProcess(t).run(interrupted, []string{"import", s.File(), path}, nil, io.Discard, io.Discard); code != cli.ExitFailed {
 		t.Errorf("a signal before the pipe has a writer: exit code %d", code)
 	}
 	pipe, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -150,7 +159,7 @@ func TestAnImportFollowsAPipeUntilASignal(t *testing.T) {
 }
 
 func TestAnImportFollowsADirtyFileUntilASignal(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	dir := t.TempDir()
 	log, err := os.Create(filepath.Join(dir, "app.log"))
 	ok(t, err)
@@ -182,7 +191,7 @@ func TestAnImportFollowsADirtyFileUntilASignal(t *testing.T) {
 }
 
 func TestASignalIsAFailureWhileAFollowerWaitsForItsServers(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	dir := t.TempDir()
 	path := filepath.Join(dir, "app.log")
 	ok(t, os.WriteFile(path, []byte("a\n"), 0o600))

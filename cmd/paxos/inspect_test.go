@@ -285,7 +285,7 @@ func TestAFullDiskBehindStdoutIsNoStoresDisk(t *testing.T) {
 	dir := makeStore(t)
 	for _, args := range [][]string{{"inspect", "list", dir}, {"export", dir}} {
 		var errOut bytes.Buffer
-		if code := run(t.Context(), args, strings.NewReader(""), fullDisk{}, &errOut); code != cli.ExitFailed {
+		if code := inProcess(t).run(t.Context(), args, strings.NewReader(""), fullDisk{}, &errOut); code != cli.ExitFailed {
 			t.Errorf("%v: exit code %d, %s", args, code, errOut.String())
 		}
 	}
@@ -301,7 +301,7 @@ func TestInspectEndsQuietlyWhenItsReaderGoesAway(t *testing.T) {
 	dir := makeStore(t)
 	var errOut bytes.Buffer
 	for _, args := range inspectCommands(dir) {
-		if code := run(t.Context(), append([]string{"inspect"}, args...), strings.NewReader(""), closedPipe{}, &errOut); code != cli.ExitOK || errOut.Len() > 0 {
+		if code := inProcess(t).run(t.Context(), append([]string{"inspect"}, args...), strings.NewReader(""), closedPipe{}, &errOut); code != cli.ExitOK || errOut.Len() > 0 {
 			t.Errorf("%v: exit code %d, %q", args, code, errOut.String())
 		}
 	}
@@ -314,7 +314,7 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 	ok(t, errors.Join(os.Remove(segment), syscall.Mkfifo(segment, 0o600)))
 	ended := make(chan int, 1)
 	go func() {
-		ended <- run(t.Context(), []string{"inspect", "wal", dir, "--raw"}, strings.NewReader(""), io.Discard, io.Discard)
+		ended <- inProcess(t).run(t.Context(), []string{"inspect", "wal", dir, "--raw"}, strings.NewReader(""), io.Discard, io.Discard)
 	}()
 	select {
 	case code := <-ended:
@@ -327,7 +327,7 @@ func TestNobodyWaitsForTheBytesOfAPipe(t *testing.T) {
 }
 
 func TestInspectReadsAServerWhileItRunsAndAfterAKill(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	s.appendAll(5, 7)
 	inspectAll := func(process string) {
 		t.Helper()

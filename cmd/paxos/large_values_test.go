@@ -20,7 +20,7 @@ func document(size int) value.Value {
 }
 
 func (s serving) largeClient() *listclient.Client {
-	c, err := listclient.New(listclient.Config{Servers: s.Addresses(), MaxValue: listclient.MaxValueBytes, Timeout: 30 * time.Second})
+	c, err := listclient.New(listclient.Config{Servers: s.Addresses(), Dial: s.dialer(), MaxValue: listclient.MaxValueBytes, Timeout: 30 * time.Second})
 	ok(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c

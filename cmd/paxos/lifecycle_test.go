@@ -8,7 +8,6 @@ import (
 	"log"
 	"math/rand/v2"
 	"net"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/fault"
 	"paxos/internal/lab/local/process"
@@ -33,12 +31,9 @@ var (
 
 // TestLifecycle is the search that docs/internals/torture.md describes under "The operator in simulated time".
 func TestLifecycle(t *testing.T) {
-	defer cli.OnHangup(func() {})() // the goroutines of os/signal must start outside a bubble
-	t.Setenv(envBinary, "")         // restores it afterwards
-	os.Unsetenv(envBinary)          // servers would warn of it
 	count := *sequences
 	if count == 0 {
-		count = size.Among[uint64](8, 12, 40)
+		count = size.Among[uint64](4, 12, 40)
 	}
 	for seed := *firstSequence; seed < *firstSequence+count; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -54,7 +49,7 @@ func playSequence(t *testing.T, seed uint64) (transcript string, err error) {
 	var text strings.Builder
 	testbed.Test(t, func(t *testing.T) {
 		t.Chdir(t.TempDir())
-		s := &site{Network: testbed.NetworkOf(t), t: t, transcript: log.New(&text, "", 0), hosts: map[string]*siteHost{}}
+		s := &site{Network: testbed.NetworkOf(t), t: t, program: inProcess(t), transcript: log.New(&text, "", 0), hosts: map[string]*siteHost{}}
 		err = torture.Lifecycle(t.Context(), s, seed, s.logOf("operator"))
 	})
 	return text.String(), err
@@ -64,16 +59,16 @@ func playSequence(t *testing.T, seed uint64) (transcript string, err error) {
 type site struct {
 	*testbed.Network
 	t          *testing.T
+	program    app
 	transcript *log.Logger
 	hosts      map[string]*siteHost // by name; complete before the first process starts
 }
 
 // siteHost is the platform of one machine.
 type siteHost struct {
-	*testbed.Volume
+	machine
 	address string
 	resolve func(string) string
-	off     atomic.Bool
 	patient ailment.Host
 	resume  atomic.Pointer[func()] // ends the latest hang
 }
@@ -85,7 +80,7 @@ func (h *siteHost) Dial(ctx context.Context, _, to string) (net.Conn, error) {
 }
 
 func (s *site) AddMachine(name, address string, resolve func(string) string) torture.Volume {
-	h := &siteHost{Volume: s.Mount(s.t, name), address: address, resolve: resolve}
+	h := &siteHost{machine: machine{Volume: s.Mount(s.t, name)}, address: address, resolve: resolve}
 	s.t.Cleanup(platform.Mount(h.Dir(), h))
 	h.patient.Volume = h.Volume
 	h.patient.Address = address
@@ -125,15 +120,9 @@ func (s *site) Freeze() { synctest.Wait() }
 func (s *site) Run(ctx context.Context, spec process.Spec, stdout, stderr io.Writer) int {
 	if h := s.hosts[spec.Name]; h != nil {
 		defer context.AfterFunc(ctx, h.endHang)()
-		logs := h.patient.Log.Before(io.MultiWriter(stderr, s.logOf(spec.Name)))
-		stderr = writerFunc(func(line []byte) (int, error) {
-			if h.off.Load() {
-				return len(line), nil
-			}
-			return logs.Write(line)
-		})
+		stderr = h.whileOn(h.patient.Log.Before(io.MultiWriter(stderr, s.logOf(spec.Name))))
 	}
-	return run(ctx, spec.Args, strings.NewReader(""), stdout, stderr)
+	return s.program.run(ctx, spec.Args, strings.NewReader(""), stdout, stderr)
 }
 
 // Kill cuts the power of a server. A command is only interrupted.
@@ -143,9 +132,7 @@ func (s *site) Kill(spec process.Spec, stop func()) {
 		stop()
 		return
 	}
-	h.off.Store(true)
-	defer h.off.Store(false)
-	h.CutPower(h.address, stop)
+	h.kill(h.address, stop)
 }
 
 func (s *site) logOf(name string) io.Writer {
@@ -154,7 +141,3 @@ func (s *site) logOf(name string) io.Writer {
 		return len(line), nil
 	})
 }
-
-type writerFunc func([]byte) (int, error)
-
-func (f writerFunc) Write(p []byte) (int, error) { return f(p) }

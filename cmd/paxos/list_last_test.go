@@ -10,7 +10,7 @@ import (
 )
 
 func TestListPrintsTheLastValuesThatAreRetained(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	last := func(flags string) []string {
 		return append([]string{"list", s.File(), "--last"}, strings.Fields(flags)...)
 	}

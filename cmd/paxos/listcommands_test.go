@@ -15,30 +15,32 @@ import (
 )
 
 func TestValuesAreAppendedAndListed(t *testing.T) {
-	s := serve(t, servers.Options{})
-	for _, c := range []struct{ args, want string }{
-		{"append FILE 007", "[7]\n"},
-		{"append FILE -5 --server 2", "[7, -5]\n"},
-		{"append --server 3 FILE -6", "[7, -5, -6]\n"},
-		{"append FILE -q -- -8", "3\n"},
-		{`append FILE --string a"b`, `[7, -5, -6, -8, "a\"b"]` + "\n"},
-		{"append FILE 7 --string --quiet", "5\n"},
-		{"list FILE", "7\n-5\n-6\n-8\n\"a\\\"b\"\n\"7\"\n"},
-		{"list FILE --from 1 --limit 2", "-5\n-6\n"},
-		{"list FILE --from 4 --json", `{"index":4,"value":"a\"b"}` + "\n" + `{"index":5,"value":"7"}` + "\n"},
-		{"list FILE --from 7", ""},
-		{"list FILE --from 1 --follow --limit 1", "-5\n"},
-	} {
-		s.says(c.want, arguments(c.args, "FILE", s.File())...)
-	}
-	code, stdout, stderr := call(t, "", "list", s.File(), "--local", "--server", "2", "--limit", "1")
-	if code != cli.ExitOK || stdout != "7\n" || !strings.Contains(stderr, " old") {
-		t.Errorf("--local: exit code %d, %q, %q; want a value, and how old it is", code, stdout, stderr)
-	}
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		for _, c := range []struct{ args, want string }{
+			{"append FILE 007", "[7]\n"},
+			{"append FILE -5 --server 2", "[7, -5]\n"},
+			{"append --server 3 FILE -6", "[7, -5, -6]\n"},
+			{"append FILE -q -- -8", "3\n"},
+			{`append FILE --string a"b`, `[7, -5, -6, -8, "a\"b"]` + "\n"},
+			{"append FILE 7 --string --quiet", "5\n"},
+			{"list FILE", "7\n-5\n-6\n-8\n\"a\\\"b\"\n\"7\"\n"},
+			{"list FILE --from 1 --limit 2", "-5\n-6\n"},
+			{"list FILE --from 4 --json", `{"index":4,"value":"a\"b"}` + "\n" + `{"index":5,"value":"7"}` + "\n"},
+			{"list FILE --from 7", ""},
+			{"list FILE --from 1 --follow --limit 1", "-5\n"},
+		} {
+			s.says(c.want, arguments(c.args, "FILE", s.File())...)
+		}
+		code, stdout, stderr := call(t, "", "list", s.File(), "--local", "--server", "2", "--limit", "1")
+		if code != cli.ExitOK || stdout != "7\n" || !strings.Contains(stderr, " old") {
+			t.Errorf("--local: exit code %d, %q, %q; want a value, and how old it is", code, stdout, stderr)
+		}
+	})
 }
 
 func TestAListIsFollowedUntilASignal(t *testing.T) {
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	s.paxos("append", s.File(), "1", "-q")
 	dir := t.TempDir()
 	out := dir + "/out"
@@ -51,7 +53,7 @@ func TestAListIsFollowedUntilASignal(t *testing.T) {
 }
 
 func TestTheStatusIsThatOfAllServers(t *testing.T) {
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	s.paxos("append", s.File(), "1")
 	ok(t, s.Wait(s.ctx, "all to have caught up", func() bool { return s.Ready(s.ctx, 1) && s.Ready(s.ctx, 2) && s.Ready(s.ctx, 3) }))
 	release := strings.Fields(given(t, "", "version"))[1]
@@ -99,32 +101,36 @@ func (s serving) tells(flag string, right func(text string) bool) {
 }
 
 func TestTheLeadershipIsHandedOver(t *testing.T) {
-	s := serve(t, servers.Options{})
-	leader, err := s.WaitLeader(s.ctx)
-	ok(t, err)
-	for n := range 3 {
-		to := (leader+n)%3 + 1
-		if got := s.transfer("--to", fmt.Sprint(to)); got != fmt.Sprintf("server %d leads\n", to) {
-			t.Errorf("--to %d printed %q", to, got)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		leader, err := s.WaitLeader(s.ctx)
+		ok(t, err)
+		for n := range 3 {
+			to := (leader+n)%3 + 1
+			if got := s.transfer("--to", fmt.Sprint(to)); got != fmt.Sprintf("server %d leads\n", to) {
+				t.Errorf("--to %d printed %q", to, got)
+			}
+			s.paxos("append", s.File(), "1")
 		}
-		s.paxos("append", s.File(), "1")
-	}
-	if got := s.transfer(); !strings.HasSuffix(got, " leads\n") {
-		t.Errorf("printed %q", got)
-	}
+		if got := s.transfer(); !strings.HasSuffix(got, " leads\n") {
+			t.Errorf("printed %q", got)
+		}
+	})
 }
 
 func TestTheMembersAreListed(t *testing.T) {
-	s := serve(t, servers.Options{})
-	table := s.paxos("member", "list", s.File())
-	for i := 1; i <= 3; i++ {
-		if !strings.Contains(table, fmt.Sprintf("%d   %s  yes\n", i, s.Address(i))) {
-			t.Errorf("no member %d in\n%s", i, table)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		table := s.paxos("member", "list", s.File())
+		for i := 1; i <= 3; i++ {
+			if !strings.Contains(table, fmt.Sprintf("%d   %s  yes\n", i, s.Address(i))) {
+				t.Errorf("no member %d in\n%s", i, table)
+			}
 		}
-	}
-	if got := s.paxos("member", "list", s.File(), "--json"); !strings.HasPrefix(got, `{"members":[{"id":1,"address":"`+s.Address(1)+`","voter":true}`) {
-		t.Errorf("in JSON: %s", got)
-	}
+		if got := s.paxos("member", "list", s.File(), "--json"); !strings.HasPrefix(got, `{"members":[{"id":1,"address":"`+s.Address(1)+`","voter":true}`) {
+			t.Errorf("in JSON: %s", got)
+		}
+	})
 }
 
 func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
@@ -176,7 +182,7 @@ func TestWrongUsageOfTheListServersExitsWith2(t *testing.T) {
 
 func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
 	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	onTerminal := func(value string) string {
 		terminal, master := needs.Terminal(t)
 		shown := make(chan []byte)
@@ -184,7 +190,7 @@ func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
 			all, _ := io.ReadAll(master) // a closed terminal ends with an error
 			shown <- all
 		}()
-		if code := run(t.Context(), []string{"append", s.File(), value}, strings.NewReader(""), terminal, t.Output()); code != cli.ExitOK {
+		if code := inProcess(t).run(t.Context(), []string{"append", s.File(), value}, strings.NewReader(""), terminal, t.Output()); code != cli.ExitOK {
 			t.Errorf("append %s: exit code %d", value, code)
 		}
 		terminal.Close()
@@ -210,7 +216,7 @@ func TestAppendNamesQuietInsteadOfFloodingATerminal(t *testing.T) {
 func TestAValueCannotControlATerminalAndAPipeGetsItExactly(t *testing.T) {
 	t.Parallel()
 	const value = "a\u009b2J\u202eb"
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	s.paxos("append", s.File(), "--string", value)
 	for _, args := range [][]string{
 		{"list", s.File()}, {"list", s.File(), "--json"}, {"append", s.File(), "1"}, {"export", s.File()},
@@ -219,7 +225,7 @@ func TestAValueCannotControlATerminalAndAPipeGetsItExactly(t *testing.T) {
 	} {
 		contains(t, s.paxos(args...), value)
 		terminal, master := needs.Terminal(t)
-		code := run(t.Context(), args, strings.NewReader(""), terminal, t.Output())
+		code := inProcess(t).run(t.Context(), args, strings.NewReader(""), terminal, t.Output())
 		terminal.Close()
 		shown, _ := io.ReadAll(master) // a closed terminal ends with an error
 		if code != cli.ExitOK || !strings.Contains(string(shown), `a\u009b2J\u202eb`) {

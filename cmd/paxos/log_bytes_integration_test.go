@@ -13,7 +13,7 @@ import (
 
 // The values are as long as an entry can be, so that a chunk takes half of the lowest limit.
 func TestARestartWithTheLowestLimitCompactsTheLog(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1, Args: []string{"--log-bytes", "1GiB"}})
+	s := serveProcesses(t, servers.Options{Count: 1, Args: []string{"--log-bytes", "1GiB"}})
 	chunk := make([]value.Value, protocol.ChunkEntries)
 	for i := range chunk {
 		chunk[i] = value.String(strings.Repeat("x", protocol.MaxPayload-len(`""`)))

@@ -4,13 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/spf13/cobra"
@@ -18,11 +17,13 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/lab/local/process"
+	"paxos/internal/lab/testbed"
 )
 
 // envBinary is an environment variable that makes this test binary run the
 // program itself. The clusters that tests start consist of such processes.
-const envBinary = "PAXOS_TEST_BE_BINARY"
+// With the prefix PAXOS_, servers would warn of it.
+const envBinary = "TEST_BE_PAXOS"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(envBinary) != "" {
@@ -34,38 +35,45 @@ func TestMain(m *testing.M) {
 	os.Setenv(envBinary, "1")
 	os.Setenv("GORACE", "atexit_sleep_ms=0 "+os.Getenv("GORACE")) // else a child takes a second to exit with -race
 	process.DropSettings()
+	cli.OnHangup(func() {})() // starts the goroutines of os/signal, which must not belong to a simulated test
 	os.Exit(m.Run())
 }
 
 // inProcess returns the program for commands that share the process of the tests, which must keep its priority.
-func inProcess() app { return app{lowerPriority: func() {}} }
-
-func newRoot() *cobra.Command { return inProcess().newRoot() }
-
-func run(ctx context.Context, args []string, in io.Reader, out, errOut io.Writer) int {
-	return inProcess().run(ctx, args, in, out, errOut)
+// They use the network of the test, which may be simulated.
+func inProcess(t *testing.T) app {
+	return app{platform: testbed.PlatformOf(t), lowerPriority: func() {}}
 }
 
-// call runs the program. A command that reads standard input gets a process of its own, because tests
-// that run in parallel cannot share that of this process.
+func newRoot() *cobra.Command { return production().newRoot() }
+
+// call runs the program inside this process.
 func call(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errOut bytes.Buffer
 	defer func() { out = bytes.Buffer{} }() // cobra never frees a command whose flags have completions, nor its output
-	if stdin == "" && !slices.Contains(args, "-") && !slices.Contains(args, "client") {
-		code = run(t.Context(), args, strings.NewReader(""), &out, &errOut)
-	} else {
-		child := exec.CommandContext(t.Context(), os.Args[0], args...)
-		child.Stdin, child.Stdout, child.Stderr = strings.NewReader(stdin), &out, &errOut
-		if err := child.Run(); child.ProcessState == nil {
-			t.Errorf("paxos %s: %v", strings.Join(args, " "), err)
-		}
-		code = child.ProcessState.ExitCode()
-	}
-	if cmd, _, err := newRoot().Find(servers.NegativeValue(args)); err == nil && !hasExitCode(cmd, code) {
+	code = inProcess(t).run(t.Context(), args, strings.NewReader(stdin), &out, &errOut)
+	if cmd := findCommand(args); cmd != nil && !hasExitCode(cmd, code) {
 		t.Errorf("%s exits with code %d, which its --help does not have: %s", cmd.CommandPath(), code, &errOut)
 	}
 	return code, out.String(), errOut.String()
+}
+
+// The tests look commands up in one tree, because building it takes longer than most commands do.
+var (
+	sharedRoot = sync.OnceValue(newRoot)
+	finding    sync.Mutex // Find changes the flags of the commands on its way
+)
+
+// findCommand returns the command that a line runs, or nil.
+func findCommand(args []string) *cobra.Command {
+	finding.Lock()
+	defer finding.Unlock()
+	cmd, _, err := sharedRoot().Find(servers.NegativeValue(args))
+	if err != nil {
+		return nil
+	}
+	return cmd
 }
 
 // hasExitCode reports whether the --help of a command lists an exit code.
@@ -207,7 +215,7 @@ func TestACancelledRoleEndsWithoutHavingStarted(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeFile(t, "good.conf", testConfig)
 	var out, errOut bytes.Buffer
-	code := run(ctx, []string{"acceptor", "--id", "1", "--config", "good.conf", "--run-key", t.TempDir(), "--init"}, strings.NewReader(""), &out, &errOut)
+	code := inProcess(t).run(ctx, []string{"acceptor", "--id", "1", "--config", "good.conf", "--run-key", t.TempDir(), "--init"}, strings.NewReader(""), &out, &errOut)
 	if code != cli.ExitOK {
 		t.Errorf("exit code %d: %s", code, errOut.String())
 	}

@@ -5,7 +5,6 @@ package main
 import (
 	"crypto/tls"
 	"fmt"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"path/filepath"
@@ -21,27 +20,27 @@ import (
 
 func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 	needs.LongRun(t)
-	s := serve(t, servers.Options{})
-	s.paxos("append", s.File(), "1")
-	s.Process(2).Kill()
-	s.Process(3).Kill()
-	want := fmt.Sprintf("no majority: 2 (%s) and 3 (%s) do not answer", s.Address(2), s.Address(3))
-	s.until("server 1 to miss them", func() bool {
-		_, _, stderr := call(t, "", "list", s.File(), "--server", "1", "--timeout", "0.5")
-		return strings.Contains(stderr, want)
-	})
-	failsWith(t, cli.ExitFailed, []string{"status", s.File(), "--timeout", "180"}, want)
-
-	file := filepath.Join(t.TempDir(), "servers")
-	writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), s.impatient(1, nil), 1))
-	for _, args := range []string{
-		"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE",
-		"leader transfer FILE", "member list FILE", "member remove FILE 3",
-	} {
-		inSimulatedTime(t, func(t *testing.T) {
-			failsWith(t, cli.ExitFailed, arguments(args+" --timeout 3", "FILE", file), want)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		s.paxos("append", s.File(), "1")
+		s.Process(2).Kill()
+		s.Process(3).Kill()
+		want := fmt.Sprintf("no majority: 2 (%s) and 3 (%s) do not answer", s.Address(2), s.Address(3))
+		s.until("server 1 to miss them", func() bool {
+			_, _, stderr := call(t, "", "list", s.File(), "--server", "1", "--timeout", "0.5")
+			return strings.Contains(stderr, want)
 		})
-	}
+		failsWith(t, cli.ExitFailed, []string{"status", s.File(), "--timeout", "180"}, want)
+
+		file := filepath.Join(t.TempDir(), "servers")
+		writeFile(t, file, strings.Replace(readFile(t, s.File()), s.Address(1), s.impatient(1, nil), 1))
+		for _, args := range []string{
+			"append FILE 2", "append FILE 2 --quiet", "append FILE 2 --string", "append FILE 2 --server 1", "list FILE",
+			"leader transfer FILE", "member list FILE", "member remove FILE 3",
+		} {
+			failsWith(t, cli.ExitFailed, arguments(args+" --timeout 3", "FILE", file), want)
+		}
+	})
 }
 
 // inSimulatedTime runs commands against impatient servers. The clock stands still while a goroutine waits for the network.
@@ -60,7 +59,7 @@ func inSimulatedTime(t *testing.T, commands func(*testing.T)) {
 func (s serving) impatient(server int, config *tls.Config) string {
 	target, err := url.Parse(s.URL(server, ""))
 	ok(s.t, err)
-	proxy := httptest.NewUnstartedServer(&httputil.ReverseProxy{Transport: s.Client().Transport, Rewrite: func(r *httputil.ProxyRequest) {
+	proxy := newHTTPServer(s.t, &httputil.ReverseProxy{Transport: s.Client().Transport, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(target)
 		r.Out.Header.Set("Timeout", "1ms")
 		query := r.Out.URL.Query()
@@ -72,14 +71,15 @@ func (s serving) impatient(server int, config *tls.Config) string {
 		proxy.Listener = tls.NewListener(proxy.Listener, config)
 	}
 	proxy.Start()
-	s.t.Cleanup(proxy.Close)
 	return proxy.Listener.Addr().String()
 }
 
 func TestAServerThatRefusesATokenAnswers(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1, Args: []string{"--token-file", tokenFile(t, "right")}, Token: "right"})
-	code, _, stderr := call(t, "", "status", s.File(), "--token-file", tokenFile(t, "wrong"))
-	if code != cli.ExitFailed || strings.Contains(stderr, "not answer") {
-		t.Errorf("exit code %d, stderr %q; want 1, and not that it does not answer", code, stderr)
-	}
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1, Args: []string{"--token-file", tokenFile(t, "right")}, Token: "right"})
+		code, _, stderr := call(t, "", "status", s.File(), "--token-file", tokenFile(t, "wrong"))
+		if code != cli.ExitFailed || strings.Contains(stderr, "not answer") {
+			t.Errorf("exit code %d, stderr %q; want 1, and not that it does not answer", code, stderr)
+		}
+	})
 }

@@ -68,7 +68,7 @@ func checkRunLimits(t *testing.T, s *process.Set) {
 
 func TestTenTimesTheMemoryLimitPassesThroughTheServers(t *testing.T) {
 	needLimitedRun(t)
-	s := serve(t, servers.Options{MemoryLimit: runLimit})
+	s := serveProcesses(t, servers.Options{MemoryLimit: runLimit})
 	c := s.largeClient()
 	victim := s.Leader(s.ctx)
 	batch := make([]value.Value, 1024)
@@ -157,7 +157,7 @@ func checkRunStore(t *testing.T, dir string) {
 	t.Helper()
 	checkRunLines(t, func(out *os.File) error {
 		var stderr strings.Builder
-		if code := run(t.Context(), []string{"export", dir}, nil, out, &stderr); code != cli.ExitOK {
+		if code := inProcess(t).run(t.Context(), []string{"export", dir}, nil, out, &stderr); code != cli.ExitOK {
 			return fmt.Errorf("export: exit code %d: %s", code, &stderr)
 		}
 		return nil

@@ -20,7 +20,7 @@ func TestAServerTakesLessMemoryThanItsList(t *testing.T) {
 		listBytes  = 192 << 20
 		limit      = listBytes / 2
 	)
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	c := s.largeClient()
 	batch := make([]value.Value, batchBytes/valueBytes)
 	for i := range batch {

@@ -235,7 +235,7 @@ func (s *scraper) slowClient(r roleCluster) (values io.WriteCloser, url string) 
 // servers runs list servers, and returns the metrics that they export, both with
 // --metrics and at their own port. Then it kills the leader, which the others must count.
 func (s *scraper) servers() (page string) {
-	c := serve(s.t, servers.Options{})
+	c := serveProcesses(s.t, servers.Options{})
 	s.check = c.Check
 	c.paxos("append", c.File(), "--quiet", "7")
 	leader, err := c.WaitLeader(c.ctx)

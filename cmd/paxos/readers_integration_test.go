@@ -90,7 +90,7 @@ func startFeatures(t *testing.T) *features {
 	cert, key := ca.Issue("server")
 	trust := &tls.Config{RootCAs: ca.Pool()}
 	f := &features{keys: []string{"--tls-ca", ca.Path("ca.pem"), "--token-file", token}}
-	f.serving = serve(t, servers.Options{
+	f.serving = serveProcesses(t, servers.Options{
 		Count: 2, TLS: trust, Token: "secret",
 		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem"), "--token-file", token, "--max-value", "1MiB"},
 	})

@@ -225,7 +225,7 @@ func TestNoReaderMistakesAChangeForDamageOrMixesTwoStates(t *testing.T) {
 			t.Parallel()
 			seed := rand.Uint64()
 			rng := rand.New(rand.NewPCG(seed, 0))
-			w := &readWorld{serving: serve(t, servers.Options{Count: count, Args: []string{"--checkpoint-bytes", "200000"}}), starts: []uint64{0}, codes: map[string]int{}}
+			w := &readWorld{serving: serveProcesses(t, servers.Options{Count: count, Args: []string{"--checkpoint-bytes", "200000"}}), starts: []uint64{0}, codes: map[string]int{}}
 			defer func() { t.Logf("seed %d: %v", seed, w.codes) }()
 			w.client = w.largeClient()
 			w.append(8000)

@@ -51,7 +51,7 @@ func TestAServerOfRelease03IsRefusedUntilItIsUpgraded(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	release := buildRelease(t, release03)
-	s := serve(t, servers.Options{Binary: release})
+	s := serveProcesses(t, servers.Options{Binary: release})
 	s.appendLines(1, 3)
 	for i := 1; i <= 2; i++ {
 		ok(t, s.Process(i).Stop())
@@ -152,7 +152,7 @@ func TestAClusterOfARefusedReleaseStartsAfterAllMembersHaveStopped(t *testing.T)
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := serve(t, servers.Options{Binary: buildRelease(t, c.founded), Args: []string{"--checkpoint-bytes", "4096"}})
+			s := serveProcesses(t, servers.Options{Binary: buildRelease(t, c.founded), Args: []string{"--checkpoint-bytes", "4096"}})
 			s.appendLines(1, 20)
 			if c.upgraded != "" {
 				release := buildRelease(t, c.upgraded)

@@ -85,7 +85,7 @@ func TestARepairSucceedsOrRefusesWithARemedyThatWorks(t *testing.T) {
 		"the log moves out afterwards": `found; NEW=$D-volume; cd "$D"; mkdir "$NEW" && cp -aT log "$NEW" && sync -f "$NEW" && rm -r log && ln -s "$NEW" log`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(t, servers.Options{Count: 2})
+			s := serveProcesses(t, servers.Options{Count: 2})
 			s.paxos("append", s.File(), "7")
 			ok(t, s.Process(2).Stop())
 			s.withMounts(1, script)
@@ -100,7 +100,7 @@ func TestARepairSucceedsOrRefusesWithARemedyThatWorks(t *testing.T) {
 
 func TestARebuildAtAMountedLogIsRefusedBeforeTheMembersChange(t *testing.T) {
 	needs.Namespaces(t, "unshare", "mount")
-	s := serve(t, servers.Options{Count: 3})
+	s := serveProcesses(t, servers.Options{Count: 3})
 	s.paxos("append", s.File(), "7")
 	s.withMounts(2, `mount -t tmpfs empty "$D/log"
 		refused 3 rebuild
@@ -113,7 +113,7 @@ func TestARebuildAtAMountedLogIsRefusedBeforeTheMembersChange(t *testing.T) {
 
 func TestARebuildOnATightOverlayIsRefusedBeforeTheMembersChange(t *testing.T) {
 	needs.Namespaces(t, "unshare", "mount")
-	s := serve(t, servers.Options{Count: 3})
+	s := serveProcesses(t, servers.Options{Count: 3})
 	s.paxos("append", s.File(), "7")
 	s.withMounts(2, `echo garbled >"$D/checkpoint.db"; tight
 		refused 1 rebuild --dry-run

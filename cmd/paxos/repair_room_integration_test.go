@@ -20,7 +20,7 @@ func TestARebuildNeedsRoomForTheStoreButNotForTheFetchedListBesideIt(t *testing.
 	needs.LongRun(t)
 	t.Parallel()
 	disk := needs.Disk(t, "32m")
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	var lines strings.Builder
 	for range 24_000 {
 		random := make([]byte, 750)

@@ -33,7 +33,7 @@ func (s serving) behindNginx() string {
 func TestTheManualsNginxPassesTheLargestBatch(t *testing.T) {
 	ca := needs.NewAuthority(t, "ca")
 	cert, key := ca.Issue("server")
-	s := serve(t, servers.Options{Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
+	s := serveProcesses(t, servers.Options{Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", ca.Path("ca.pem")}, TLS: &tls.Config{RootCAs: ca.Pool()}})
 	url := s.behindNginx() + "/v1/values?lenient=true"
 	batch := strings.Repeat(strings.Repeat(" ", 1<<20-2)+"1\n", 12)
 	client := http.Client{Transport: new(http.Transport), Timeout: testTimeout}
@@ -156,7 +156,7 @@ func TestRestartsAndRotationsFailNoRequest(t *testing.T) {
 	tokens, authorities := tokenFile(t, "old"), before.Path("ca.pem")
 	trust := &tls.Config{RootCAs: before.Pool()}
 	trust.RootCAs.AddCert(after.Cert)
-	s := serve(t, servers.Options{
+	s := serveProcesses(t, servers.Options{
 		Args: []string{"--tls-cert", cert, "--tls-key", key, "--peer-ca", authorities, "--token-file", tokens, "--drain", "1500ms"},
 		TLS:  trust, Token: "old",
 	})

@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -131,35 +130,36 @@ func TestStartServersTakesATokenFromItsVariable(t *testing.T) {
 }
 
 func TestACommandThatCannotAskNamesTheCauseAndNoRepair(t *testing.T) {
-	t.Parallel()
-	ca := needs.NewAuthority(t, "ca")
-	cert, key := ca.Issue("server")
-	writeFile(t, ca.Path("token"), "right")
-	s := serve(t, servers.Options{
-		Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--token-file", ca.Path("token")},
-		TLS: &tls.Config{RootCAs: ca.Pool()}, Token: "right",
-	})
-	plain := httptest.NewServer(http.NotFoundHandler())
-	defer plain.Close()
-	for _, c := range []struct {
-		args []string
-		want string
-	}{
-		{[]string{"status", s.File()}, "if the server uses TLS, pass --tls-ca"},
-		{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
-		{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
-		{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
-		{[]string{"repair", "rebuild", t.TempDir(), "--cluster", s.File(), "--node", s.Address(1), "--dry-run", "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
-		{[]string{"status", plain.URL, "--tls"}, "does not use TLS"},
-		{[]string{"status", plain.URL}, "404"},
-		{[]string{"status", freeAddress(t)}, "connection refused"},
-	} {
-		code, _, stderr := call(t, "", append(c.args, "--timeout", "60")...)
-		advice := strings.TrimPrefix(stderr, "paxos repair rebuild:")
-		if code != cli.ExitFailed || !strings.Contains(advice, c.want) || strings.Contains(advice, "repair") {
-			t.Errorf("%q: exit code %d, want 1 and %q: %s", c.args, code, c.want, stderr)
+	simulate(t, func(t *testing.T) {
+		ca := needs.NewAuthority(t, "ca")
+		cert, key := ca.Issue("server")
+		writeFile(t, ca.Path("token"), "right")
+		s := serve(t, servers.Options{
+			Count: 1, Args: []string{"--tls-cert", cert, "--tls-key", key, "--token-file", ca.Path("token")},
+			TLS: &tls.Config{RootCAs: ca.Pool()}, Token: "right",
+		})
+		plain := newHTTPServer(t, http.NotFoundHandler())
+		plain.Start()
+		for _, c := range []struct {
+			args []string
+			want string
+		}{
+			{[]string{"status", s.File()}, "if the server uses TLS, pass --tls-ca"},
+			{[]string{"status", s.File(), "--tls"}, "authority with --tls-ca"},
+			{[]string{"status", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+			{[]string{"list", s.File(), "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+			{[]string{"repair", "rebuild", t.TempDir(), "--cluster", s.File(), "--node", s.Address(1), "--dry-run", "--tls-ca", ca.Path("ca.pem")}, "--token-file"},
+			{[]string{"status", plain.URL, "--tls"}, "does not use TLS"},
+			{[]string{"status", plain.URL}, "404"},
+			{[]string{"status", freeAddress(t)}, "connection refused"},
+		} {
+			code, _, stderr := call(t, "", append(c.args, "--timeout", "60")...)
+			advice := strings.TrimPrefix(stderr, "paxos repair rebuild:")
+			if code != cli.ExitFailed || !strings.Contains(advice, c.want) || strings.Contains(advice, "repair") {
+				t.Errorf("%q: exit code %d, want 1 and %q: %s", c.args, code, c.want, stderr)
+			}
 		}
-	}
+	})
 }
 
 func TestAnEmptyAuthorityDoesNotTurnTLSOff(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 
 func TestAServerThatDoesNotAnswerIsAFailureUnlessAnotherMay(t *testing.T) {
 	needs.LongRun(t)
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	s.Process(1).Kill()
 	s.led()
 	for _, args := range [][]string{
@@ -45,7 +45,7 @@ func TestACutOffServerReportsThatTheOutcomeIsUnknown(t *testing.T) {
 	n, err := servers.NewNetwork(3)
 	ok(t, err)
 	t.Cleanup(n.Close)
-	s := serve(t, servers.Options{Network: n})
+	s := serveProcesses(t, servers.Options{Network: n})
 	leader, err := s.WaitLeader(s.ctx)
 	ok(t, err)
 	others := slices.DeleteFunc([]int{1, 2, 3}, func(i int) bool { return i == leader })
@@ -75,11 +75,12 @@ func TestACutOffServerReportsThatTheOutcomeIsUnknown(t *testing.T) {
 }
 
 func TestTheLastLogLineOmitsCountersThatAreZero(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
-	ok(t, s.Stop())
-	_, line, _ := strings.Cut(s.log(1), " stopped: ")
-	if line, _, _ = strings.Cut(line, "\n"); !strings.Contains(line, " length=0 ") || !strings.Contains(line, " fsyncs=") || strings.Count(line, "=0") > 2 {
-		t.Errorf("stopped: %s", line)
-	}
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		ok(t, s.Stop())
+		_, line, _ := strings.Cut(s.log(1), " stopped: ")
+		if line, _, _ = strings.Cut(line, "\n"); !strings.Contains(line, " length=0 ") || !strings.Contains(line, " fsyncs=") || strings.Count(line, "=0") > 2 {
+			t.Errorf("stopped: %s", line)
+		}
+	})
 }

@@ -1,26 +1,31 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
+	"path/filepath"
 	"slices"
 	"strings"
-	"testing"
-
 	"sync"
 	"sync/atomic"
+	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
 	"paxos/server/listclient"
 	"paxos/server/value"
 )
 
-// serving is a cluster of list server processes with a leader.
+// serving is a cluster of list servers with a leader.
 type serving struct {
 	*servers.Cluster
 	t   *testing.T
@@ -29,18 +34,53 @@ type serving struct {
 
 var ok = ensure.NoError
 
+// serve starts servers inside this process, for a test in simulated time; see simulate. A kill is a power cut.
 func serve(t *testing.T, o servers.Options) serving {
+	t.Helper()
+	s := simulatedServers(t, o)
+	s.startAndAwaitAll()
+	return s
+}
+
+// serveProcesses starts real processes, for a test of signals, terminals, limits, real disks or other programs.
+// Unlike a power cut, a kill leaves the unsynced writes and the socket file of a server.
+func serveProcesses(t *testing.T, o servers.Options) serving {
+	t.Helper()
+	s := newServing(t, o)
+	s.startAndAwaitAll()
+	return s
+}
+
+// simulatedServers returns a cluster in the test's simulated network, whose servers have not started.
+func simulatedServers(t *testing.T, o servers.Options) serving {
+	t.Helper()
+	o.Simulation = newSimulation(t)
+	return newServing(t, o)
+}
+
+func newServing(t *testing.T, o servers.Options) serving {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	t.Cleanup(cancel)
-	o.Dir = t.TempDir()
+	o.Dir = cmp.Or(o.Dir, t.TempDir())
 	o.Args = append(o.Args, "--reserve", "0")
 	c, err := servers.New(o)
 	ok(t, err)
 	t.Cleanup(c.Close)
-	s := serving{c, t, ctx}
-	s.startAndAwaitAll()
-	return s
+	return serving{c, t, ctx}
+}
+
+// startOther starts a server that is not one of the cluster's, or not with its flags.
+func (s serving) startOther(file, address, dir string, flags ...string) *process.Process {
+	s.t.Helper()
+	p, err := s.Set.Start(process.Spec{
+		Name:  "the server of " + dir,
+		Args:  append([]string{"server", "--cluster", file, "--node", address, "--data-dir", dir, "--reserve", "0"}, flags...),
+		Store: dir,
+		Log:   filepath.Join(s.t.TempDir(), "log"),
+	})
+	ok(s.t, err)
+	return p
 }
 
 // startAndAwaitAll starts the servers, and waits until each is ready. A majority is
@@ -164,11 +204,11 @@ func (s serving) log(i int) string {
 	return readFile(s.t, s.LogPath(i))
 }
 
-// serveWithPatientFollowers returns three servers, of which the first leads. The others would stand
+// withPatientFollowers makes the first of three servers lead. The others would stand
 // for election by themselves only after an hour of silence.
-func serveWithPatientFollowers(t *testing.T) serving {
+func (s serving) withPatientFollowers() serving {
+	t := s.t
 	t.Helper()
-	s := serve(t, servers.Options{})
 	firstLeads := func() bool {
 		if s.Leader(s.ctx) == 1 {
 			return true
@@ -186,11 +226,26 @@ func serveWithPatientFollowers(t *testing.T) serving {
 	return s
 }
 
+// dialer returns the listclient.Config.Dial that reaches the servers.
+func (s serving) dialer() func(ctx context.Context, network, address string) (net.Conn, error) {
+	if volume, simulated := testbed.PlatformOf(s.t).(*testbed.Volume); simulated {
+		return volume.DialContext
+	}
+	return nil
+}
+
+// connect returns a Go client of some servers. The caller must close it.
+func (s serving) connect(addresses ...string) *listclient.Client {
+	s.t.Helper()
+	c, err := listclient.New(listclient.Config{Servers: addresses, Dial: s.dialer()})
+	ok(s.t, err)
+	return c
+}
+
 // appendAll appends the numbers from first to last one by one. Each must be acknowledged.
 func (s serving) appendAll(first, last int) {
 	s.t.Helper()
-	c, err := listclient.New(listclient.Config{Servers: s.Addresses()})
-	ok(s.t, err)
+	c := s.connect(s.Addresses()...)
 	defer c.Close()
 	for n := first; n <= last; n++ {
 		_, err := c.Append(s.ctx, value.Int(int64(n)))
@@ -213,7 +268,7 @@ func (s serving) refusedToStart(i, want int) {
 	var stderr strings.Builder
 	args := []string{"server", "--cluster", s.File(), "--node", s.Address(i), "--data-dir", s.DataDir(i)}
 	// The timeout of s.ctx stops a server that starts after all.
-	if code := run(s.ctx, args, strings.NewReader(""), io.Discard, &stderr); code != want {
+	if code := inProcess(s.t).run(s.ctx, args, strings.NewReader(""), io.Discard, &stderr); code != want {
 		s.t.Fatalf("server %d: exit code %d, want %d: %s", i, code, want, &stderr)
 	}
 }
@@ -233,8 +288,7 @@ func (s serving) load(callers int, at ...int) *loadClient {
 	for _, i := range at {
 		addresses = append(addresses, s.Address(i))
 	}
-	c, err := listclient.New(listclient.Config{Servers: addresses})
-	ok(s.t, err)
+	c := s.connect(addresses...)
 	ctx, cancel := context.WithCancel(s.ctx)
 	l := &loadClient{s: s}
 	var running sync.WaitGroup
@@ -257,10 +311,26 @@ func (l *loadClient) await(n int64) {
 	l.s.until("values to be acknowledged", func() bool { return l.acked.Load() >= n })
 }
 
+// newHTTPServer returns a server in the network of the test, for the caller to start. It ends with the test.
+func newHTTPServer(t *testing.T, handler http.Handler) *httptest.Server {
+	t.Helper()
+	listener, err := testbed.PlatformOf(t).Listen("127.0.0.1:0")
+	ok(t, err)
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler}}
+	t.Cleanup(server.Close)
+	return server
+}
+
 func freeAddress(t *testing.T) string { return freeAddresses(t, 1)[0] }
 
-func freeAddresses(t *testing.T, count int) []string {
+func freeAddresses(t *testing.T, count int) (addresses []string) {
 	t.Helper()
+	if volume, simulated := testbed.PlatformOf(t).(*testbed.Volume); simulated {
+		for range count {
+			addresses = append(addresses, volume.NewAddress())
+		}
+		return addresses
+	}
 	addresses, err := servers.FreeAddresses(count)
 	ok(t, err)
 	return addresses

@@ -41,7 +41,7 @@ func TestSyslogNGLosesNoLineWhileLeadersAreKilled(t *testing.T) {
 	needs.LongRun(t)
 	needs.Programs(t, "syslog-ng")
 	const linesPerWrite = 10_000
-	s := serve(t, servers.Options{})
+	s := serveProcesses(t, servers.Options{})
 	log, err := os.Create(filepath.Join(t.TempDir(), "app.log"))
 	ok(t, err)
 	defer log.Close()

@@ -32,7 +32,7 @@ func TestASmallVolumeIsNotTakenForAFullOne(t *testing.T) {
 func TestALogOnAnotherVolumeGetsAWarningUntilItIsMovedBack(t *testing.T) {
 	const warning = "the log is on another volume"
 	volume := needs.Disk(t, "200m")
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	s.paxos("append", s.File(), "7")
 	for _, step := range []struct {
 		what, script string

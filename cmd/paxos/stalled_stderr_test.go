@@ -14,7 +14,7 @@ func runWithStalledStderr(ctx context.Context, t *testing.T, args ...string) <-c
 	reader, stderr := io.Pipe()
 	t.Cleanup(func() { reader.Close() })
 	code := make(chan int, 1)
-	go func() { code <- run(ctx, args, nil, io.Discard, stderr) }()
+	go func() { code <- inProcess(t).run(ctx, args, nil, io.Discard, stderr) }()
 	return code
 }
 

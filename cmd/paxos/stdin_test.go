@@ -14,6 +14,7 @@ import (
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/store"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/needs"
 )
 
@@ -73,48 +74,50 @@ func wrongUsage(t *testing.T, cases [][2]string) {
 }
 
 func TestAMinusIsStandardInputOrOutput(t *testing.T) {
-	s := serve(t, servers.Options{Count: 1})
-	file := readFile(t, s.File())
-	dir := t.TempDir()
-	t.Chdir(dir)
+	testbed.Test(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		file := readFile(t, s.File())
+		dir := t.TempDir()
+		t.Chdir(dir)
 
-	// Cluster files.
-	given(t, file, "append", "-", "7")
-	given(t, file, "status", "-")
-	given(t, file, "member", "list", "-")
-	if got := given(t, file, "list", "-"); got != "7\n" {
-		t.Errorf("the list is %q", got)
-	}
-	if got := given(t, file, "export", "-", "--out", "-"); got != "7\n" {
-		t.Errorf("the exported list is %q", got)
-	}
-	if code, _, stderr := call(t, file, "import", "-", "-", "--journal", "j"); code != cli.ExitUsage || !strings.Contains(stderr, "standard input is read for something else") {
-		t.Errorf("cluster file and values both on stdin: exit code %d, %s", code, stderr)
-	}
+		// Cluster files.
+		given(t, file, "append", "-", "7")
+		given(t, file, "status", "-")
+		given(t, file, "member", "list", "-")
+		if got := given(t, file, "list", "-"); got != "7\n" {
+			t.Errorf("the list is %q", got)
+		}
+		if got := given(t, file, "export", "-", "--out", "-"); got != "7\n" {
+			t.Errorf("the exported list is %q", got)
+		}
+		if code, _, stderr := call(t, file, "import", "-", "-", "--journal", "j"); code != cli.ExitUsage || !strings.Contains(stderr, "standard input is read for something else") {
+			t.Errorf("cluster file and values both on stdin: exit code %d, %s", code, stderr)
+		}
 
-	// Backups.
-	code, made, stderr := call(t, "", "backup", s.File(), "-")
-	if code != cli.ExitOK || !strings.Contains(stderr, "standard output: valid; 1 value ") {
-		t.Errorf("backup to stdout: exit code %d, %s", code, stderr)
-	}
-	var read store.BackupReport
-	ok(t, json.Unmarshal([]byte(given(t, made, "backup", "--verify", "-", "--json")), &read))
-	if read.Length != 1 || int(read.Bytes) != len(made) {
-		t.Errorf("read %+v of %d bytes", read, len(made))
-	}
-	if code, _, stderr := call(t, made[:len(made)-9], "backup", "--verify", "-"); code != cli.ExitCorrupt || !strings.Contains(stderr, "standard input: ") {
-		t.Errorf("a truncated backup: exit code %d, %s", code, stderr)
-	}
-	node, store := freeAddress(t), filepath.Join(dir, "store")
-	given(t, made, "restore", "-", store, "--new-cluster", "--node", node, "--yes")
-	if got := given(t, "", "export", store); got != "7\n" {
-		t.Errorf("the restored list is %q", got)
-	}
-	left, err := os.ReadDir(dir)
-	ok(t, err)
-	if len(left) != 1 {
-		t.Errorf("files were created: %v", left)
-	}
+		// Backups.
+		code, made, stderr := call(t, "", "backup", s.File(), "-")
+		if code != cli.ExitOK || !strings.Contains(stderr, "standard output: valid; 1 value ") {
+			t.Errorf("backup to stdout: exit code %d, %s", code, stderr)
+		}
+		var read store.BackupReport
+		ok(t, json.Unmarshal([]byte(given(t, made, "backup", "--verify", "-", "--json")), &read))
+		if read.Length != 1 || int(read.Bytes) != len(made) {
+			t.Errorf("read %+v of %d bytes", read, len(made))
+		}
+		if code, _, stderr := call(t, made[:len(made)-9], "backup", "--verify", "-"); code != cli.ExitCorrupt || !strings.Contains(stderr, "standard input: ") {
+			t.Errorf("a truncated backup: exit code %d, %s", code, stderr)
+		}
+		node, store := freeAddress(t), filepath.Join(dir, "store")
+		given(t, made, "restore", "-", store, "--new-cluster", "--node", node, "--yes")
+		if got := given(t, "", "export", store); got != "7\n" {
+			t.Errorf("the restored list is %q", got)
+		}
+		left, err := os.ReadDir(dir)
+		ok(t, err)
+		if len(left) != 1 {
+			t.Errorf("files were created: %v", left)
+		}
+	})
 }
 
 func TestStandardInputIsReadOnce(t *testing.T) {
@@ -153,22 +156,18 @@ func TestCommandsOfParallelTestsReadTheirOwnInput(t *testing.T) {
 func TestABackupIsNotWrittenToATerminal(t *testing.T) {
 	var stderr strings.Builder
 	terminal, _ := needs.Terminal(t)
-	code := run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), terminal, &stderr)
+	code := inProcess(t).run(t.Context(), []string{"backup", "127.0.0.1:1", "-"}, strings.NewReader(""), terminal, &stderr)
 	if code != cli.ExitUsage || !strings.Contains(stderr.String(), "standard output is a terminal") {
 		t.Errorf("exit code %d, %s", code, &stderr)
 	}
 }
 
-type outputFunc func([]byte) (int, error)
-
-func (f outputFunc) Write(p []byte) (int, error) { return f(p) }
-
 // endsWithoutReader checks the exit code of a command whose reader has exited.
 func endsWithoutReader(t *testing.T, want int, args ...string) {
 	t.Helper()
 	var stderr strings.Builder
-	closed := outputFunc(func([]byte) (int, error) { return 0, syscall.EPIPE })
-	if code := run(t.Context(), args, nil, closed, &stderr); code != want {
+	closed := writerFunc(func([]byte) (int, error) { return 0, syscall.EPIPE })
+	if code := inProcess(t).run(t.Context(), args, nil, closed, &stderr); code != want {
 		t.Errorf("%v without a reader: exit code %d, want %d: %s", args, code, want, &stderr)
 	}
 }

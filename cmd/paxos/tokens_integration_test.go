@@ -169,7 +169,7 @@ func TestServersBeyondLoopbackGetTheirFirstTokenDuringTheUpgrade(t *testing.T) {
 	network, err := servers.NewNetwork(3)
 	ok(t, err)
 	t.Cleanup(network.Close)
-	s := serve(t, servers.Options{Binary: release, Network: network})
+	s := serveProcesses(t, servers.Options{Binary: release, Network: network})
 	appender, err := listclient.New(listclient.Config{Servers: s.Addresses(), Dial: network.DialContext, GiveUp: testTimeout})
 	ok(t, err)
 	defer appender.Close()

@@ -33,37 +33,38 @@ func (s serving) appendNumbers(c *listclient.Client, from, to int) {
 }
 
 func TestATrimAsksAndTheCommandsBeginAtFirst(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
-	s.appendNumbers(s.largeClient(), 0, 9)
-	contains(t, ends(t, cli.ExitUsage, "use --yes", "trim", s.File(), "--before", "7"), "7 values, at indexes 0 to 6")
-	contains(t, s.paxos("trim", s.File(), "--before", "7", "--dry-run"), "Lost:")
-	ends(t, cli.ExitFailed, "--before 10 drops all", "trim", s.File(), "--before", "11", "--yes")
-	s.says(numbers(0, 9), "list", s.File())
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Count: 1})
+		s.appendNumbers(s.largeClient(), 0, 9)
+		contains(t, ends(t, cli.ExitUsage, "use --yes", "trim", s.File(), "--before", "7"), "7 values, at indexes 0 to 6")
+		contains(t, s.paxos("trim", s.File(), "--before", "7", "--dry-run"), "Lost:")
+		ends(t, cli.ExitFailed, "--before 10 drops all", "trim", s.File(), "--before", "11", "--yes")
+		s.says(numbers(0, 9), "list", s.File())
 
-	s.says(`{"first":7,"length":10,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}`+"\n", "trim", s.File(), "--before", "7", "--yes", "--json")
-	contains(t, s.paxos("trim", s.File(), "--before", "3"), "Nothing to do")
-	for _, args := range [][]string{{"list"}, {"list", "--local"}, {"list", "--follow", "--limit", "3"}, {"export"}, {"export", "--local"}} {
-		args = append(args, s.File())
-		if got := ends(t, cli.ExitOK, "it begins at index 7", args...); got != numbers(7, 9) {
-			t.Errorf("%v printed %q", args, got)
+		s.says(`{"first":7,"length":10,"retention":{"max_bytes":0,"max_entries":0,"max_age_seconds":0}}`+"\n", "trim", s.File(), "--before", "7", "--yes", "--json")
+		contains(t, s.paxos("trim", s.File(), "--before", "3"), "Nothing to do")
+		for _, args := range [][]string{{"list"}, {"list", "--local"}, {"list", "--follow", "--limit", "3"}, {"export"}, {"export", "--local"}} {
+			args = append(args, s.File())
+			if got := ends(t, cli.ExitOK, "it begins at index 7", args...); got != numbers(7, 9) {
+				t.Errorf("%v printed %q", args, got)
+			}
+			if got := ends(t, cli.ExitTrimmed, "begins at index 7", append(args, "--from", "0")...); got != "" {
+				t.Errorf("%v printed %q before a gap", args, got)
+			}
 		}
-		if got := ends(t, cli.ExitTrimmed, "begins at index 7", append(args, "--from", "0")...); got != "" {
-			t.Errorf("%v printed %q before a gap", args, got)
-		}
-	}
-	s.says("[7, 8, 9, 10]\n", "append", s.File(), "10")
-	s.says(`[7, 8, 9, 10, "a"]`+"\n", "append", s.File(), "a", "--string")
-	contains(t, s.paxos("status", s.File(), "--timeout", "60"), "The list begins at index 7. Retention: keep everything.")
+		s.says("[7, 8, 9, 10]\n", "append", s.File(), "10")
+		s.says(`[7, 8, 9, 10, "a"]`+"\n", "append", s.File(), "a", "--string")
+		contains(t, s.paxos("status", s.File(), "--timeout", "60"), "The list begins at index 7. Retention: keep everything.")
 
-	ok(t, s.Stop())
-	contains(t, ends(t, cli.ExitOK, "it begins at index 7", "export", s.DataDir(1), "--indexes"), `{"index":7,"value":7}`)
-	ends(t, cli.ExitTrimmed, "omit --from", "export", s.DataDir(1), "--from", "6")
+		ok(t, s.Stop())
+		contains(t, ends(t, cli.ExitOK, "it begins at index 7", "export", s.DataDir(1), "--indexes"), `{"index":7,"value":7}`)
+		ends(t, cli.ExitTrimmed, "omit --from", "export", s.DataDir(1), "--from", "6")
+	})
 }
 
 func TestAFollowerThatIsOvertakenFails(t *testing.T) {
 	t.Parallel()
-	s := serve(t, servers.Options{Count: 1})
+	s := serveProcesses(t, servers.Options{Count: 1})
 	s.paxos("retention", s.File(), "--entries", "1")
 	s.paxos("append", s.File(), "0")
 	dir := t.TempDir()
@@ -78,71 +79,73 @@ func TestAFollowerThatIsOvertakenFails(t *testing.T) {
 
 func TestATrimWorksWithoutSpaceAndAnEmptyListKeepsItsLength(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
-	s := serve(t, servers.Options{Args: []string{"--checkpoint-bytes", "4096"}})
-	s.appendNumbers(s.largeClient(), 0, 4999)
-	restart := func(args ...string) {
-		for i := 1; i <= s.Count(); i++ {
-			ok(t, s.Restart(i, args...))
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Args: []string{"--checkpoint-bytes", "4096"}})
+		s.appendNumbers(s.largeClient(), 0, 4999)
+		restart := func(args ...string) {
+			for i := 1; i <= s.Count(); i++ {
+				ok(t, s.Restart(i, args...))
+			}
+			for i := 1; i <= s.Count(); i++ {
+				s.until("all servers to be ready", func() bool { return s.Ready(s.ctx, i) })
+			}
 		}
-		for i := 1; i <= s.Count(); i++ {
-			s.until("all servers to be ready", func() bool { return s.Ready(s.ctx, i) })
+		restart("--reserve", fmt.Sprint(int64(1)<<60))
+		c := s.largeClient()
+		s.until("a full disk", func() bool {
+			status, err := c.Status(s.ctx, s.Address(1))
+			return err == nil && status.Full && status.Low
+		})
+		if code, answer := s.post(1, "/v1/list", `{"value": 1}`); code != http.StatusInsufficientStorage || !strings.Contains(answer, "paxos trim") {
+			t.Errorf("an append: %d %s", code, answer)
 		}
-	}
-	restart("--reserve", fmt.Sprint(int64(1)<<60))
-	c := s.largeClient()
-	s.until("a full disk", func() bool {
-		status, err := c.Status(s.ctx, s.Address(1))
-		return err == nil && status.Full && status.Low
-	})
-	if code, answer := s.post(1, "/v1/list", `{"value": 1}`); code != http.StatusInsufficientStorage || !strings.Contains(answer, "paxos trim") {
-		t.Errorf("an append: %d %s", code, answer)
-	}
-	contains(t, s.paxos("trim", s.File(), "--before", "5000", "--yes", "--timeout", "180"), "retains no values")
+		contains(t, s.paxos("trim", s.File(), "--before", "5000", "--yes", "--timeout", "180"), "retains no values")
 
-	restart()
-	if got := ends(t, cli.ExitOK, "it begins at index 5000", "list", s.File(), "--timeout", "180"); got != "" {
-		t.Errorf("the list has %.100q", got)
-	}
-	s.says("5000\n", "append", s.File(), "7", "--quiet")
+		restart()
+		if got := ends(t, cli.ExitOK, "it begins at index 5000", "list", s.File(), "--timeout", "180"); got != "" {
+			t.Errorf("the list has %.100q", got)
+		}
+		s.says("5000\n", "append", s.File(), "7", "--quiet")
+	})
 }
 
 func TestALargeValueSurvivesATrimOfTheValuesAmongItsData(t *testing.T) {
 	needs.LongRun(t)
-	t.Parallel()
-	s := serve(t, servers.Options{Args: []string{"--max-value", "8MiB", "--checkpoint-bytes", "65536"}})
-	c := s.largeClient()
-	session, err := c.OpenSession(s.ctx, [16]byte{1})
-	ok(t, err)
-	early := []value.Value{document(100_000)}
-	_, err = c.AppendIn(s.ctx, session.ID, 1, early)
-	ok(t, err)
-	s.appendNumbers(c, 1, 3000) // the data of the next value begins in the third chunk, and ends in the fourth
-	late := document(2 << 20)
-	at, err := c.Append(s.ctx, late)
-	ok(t, err)
-	_, err = c.Trim(s.ctx, at.Index)
-	ok(t, err)
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{Args: []string{"--max-value", "8MiB", "--checkpoint-bytes", "65536"}})
+		c := s.largeClient()
+		session, err := c.OpenSession(s.ctx, [16]byte{1})
+		ok(t, err)
+		early := []value.Value{document(100_000)}
+		_, err = c.AppendIn(s.ctx, session.ID, 1, early)
+		ok(t, err)
+		s.appendNumbers(c, 1, 3000) // the data of the next value begins in the third chunk, and ends in the fourth
+		late := document(2 << 20)
+		at, err := c.Append(s.ctx, late)
+		ok(t, err)
+		_, err = c.Trim(s.ctx, at.Index)
+		ok(t, err)
 
-	added, err := s.Add()
-	ok(t, err)
-	s.paxos("member", "add", s.File(), s.Address(added), "--learner")
-	ok(t, s.Start(added))
-	s.until("the learner to catch up", func() bool { return s.Ready(s.ctx, added) })
-	for i := 1; i <= added; i++ {
-		if got := ends(t, cli.ExitOK, "it begins at index 3001", "export", s.Address(i), "--timeout", "180"); got != late.String()+"\n" {
-			t.Errorf("server %d has %d bytes", i, len(got))
+		added, err := s.Add()
+		ok(t, err)
+		s.paxos("member", "add", s.File(), s.Address(added), "--learner")
+		ok(t, s.Start(added))
+		s.until("the learner to catch up", func() bool { return s.Ready(s.ctx, added) })
+		for i := 1; i <= added; i++ {
+			if got := ends(t, cli.ExitOK, "it begins at index 3001", "export", s.Address(i), "--timeout", "180"); got != late.String()+"\n" {
+				t.Errorf("server %d has %d bytes", i, len(got))
+			}
 		}
-	}
-	// The index of the early value is known until its chunk is dropped.
-	indexes, err := c.AppendIn(s.ctx, session.ID, 1, early)
-	if e, _ := errors.AsType[*listclient.Error](err); err == nil && indexes[0] != 0 ||
-		err != nil && (!errors.Is(err, listclient.ErrTrimmed) || e.Outcome != listclient.Done || e.First != at.Index) {
-		t.Errorf("the retry of a trimmed value: %v, %v", indexes, err)
-	}
-	if n, err := c.Length(s.ctx); n != at.Index+1 || err != nil {
-		t.Errorf("the length is %d: %v", n, err)
-	}
+		// The index of the early value is known until its chunk is dropped.
+		indexes, err := c.AppendIn(s.ctx, session.ID, 1, early)
+		if e, _ := errors.AsType[*listclient.Error](err); err == nil && indexes[0] != 0 ||
+			err != nil && (!errors.Is(err, listclient.ErrTrimmed) || e.Outcome != listclient.Done || e.First != at.Index) {
+			t.Errorf("the retry of a trimmed value: %v, %v", indexes, err)
+		}
+		if n, err := c.Length(s.ctx); n != at.Index+1 || err != nil {
+			t.Errorf("the length is %d: %v", n, err)
+		}
+	})
 }
 
 func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
@@ -173,7 +176,7 @@ func TestTheRolesAreTrimmedAndALearnerSkipsNothingSilently(t *testing.T) {
 func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
 	t.Parallel()
 	user, admin, old := tokenFile(t, "user"), tokenFile(t, "admin"), tokenFile(t, "admin")
-	s := serve(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--admin-token-file", admin}})
+	s := serveProcesses(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--admin-token-file", admin}})
 	s.says("[1]\n", "append", s.File(), "1", "--token-file", user)
 	s.says("[1, 2]\n", "append", s.File(), "2", "--token-file", admin)
 	s.paxos("retention", s.File(), "--token-file", user)
@@ -196,57 +199,59 @@ func TestOnlyTheAdminTokenTrimsAndItIsReloaded(t *testing.T) {
 }
 
 func TestAReadTokenOnlyReadsAndItIsReloaded(t *testing.T) {
-	t.Parallel()
-	user := tokenFile(t, "user")
-	reader := tokenFile(t, "reader")
-	s := serve(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--read-token-file", reader}})
-	s.says("[1]\n", "append", s.File(), "1", "--token-file", user)
-	s.paxos("status", s.File(), "--token-file", reader)
-	ends(t, cli.ExitFailed, "permits only reads", "append", s.File(), "2", "--token-file", reader)
-	ends(t, cli.ExitFailed, "permits only reads", "backup", s.File(), reader+".backup", "--token-file", reader)
+	simulate(t, func(t *testing.T) {
+		user := tokenFile(t, "user")
+		reader := tokenFile(t, "reader")
+		s := serve(t, servers.Options{Count: 1, Token: "user", Args: []string{"--token-file", user, "--read-token-file", reader}})
+		s.says("[1]\n", "append", s.File(), "1", "--token-file", user)
+		s.paxos("status", s.File(), "--token-file", reader)
+		ends(t, cli.ExitFailed, "permits only reads", "append", s.File(), "2", "--token-file", reader)
+		ends(t, cli.ExitFailed, "permits only reads", "backup", s.File(), reader+".backup", "--token-file", reader)
 
-	ok(t, os.WriteFile(reader, []byte("renewed"), 0o600))
-	s.until("the reload", func() bool { return strings.Contains(readFile(t, s.LogPath(1)), "reloaded certificates") })
-	ends(t, cli.ExitFailed, "bearer token", "list", s.File(), "--token-file", tokenFile(t, "reader"))
-	s.says("1\n", "list", s.File(), "--token-file", reader)
+		ok(t, os.WriteFile(reader, []byte("renewed"), 0o600))
+		s.until("the reload", func() bool { return strings.Contains(readFile(t, s.LogPath(1)), "reloaded certificates") })
+		ends(t, cli.ExitFailed, "bearer token", "list", s.File(), "--token-file", tokenFile(t, "reader"))
+		s.says("1\n", "list", s.File(), "--token-file", reader)
 
-	server := []string{"server", "--cluster", s.File(), "--read-token-file", reader}
-	ends(t, cli.ExitUsage, "requires --token-file", server...)
-	ends(t, cli.ExitUsage, "could write", append(server, "--token-file", reader)...)
-	ends(t, cli.ExitUsage, "could write", append(server, "--token-file", user, "--admin-token-file", reader)...)
-	ends(t, cli.ExitUsage, "--read-token-file:", append(server, "--token-file", user, "--read-token-file", reader+".missing")...)
+		server := []string{"server", "--cluster", s.File(), "--read-token-file", reader}
+		ends(t, cli.ExitUsage, "requires --token-file", server...)
+		ends(t, cli.ExitUsage, "could write", append(server, "--token-file", reader)...)
+		ends(t, cli.ExitUsage, "could write", append(server, "--token-file", user, "--admin-token-file", reader)...)
+		ends(t, cli.ExitUsage, "--read-token-file:", append(server, "--token-file", user, "--read-token-file", reader+".missing")...)
+	})
 }
 
 func TestAServerFromABackupLacksTheTrimmedValuesAndAgreesWithItsPeers(t *testing.T) {
-	t.Parallel()
-	s := serve(t, servers.Options{})
-	_, opened := s.post(1, "/v1/sessions", `{}`)
-	var session struct{ Client uint64 }
-	ok(t, json.Unmarshal([]byte(opened), &session))
-	appendOnce := func(server int) {
-		_, answer := s.post(server, "/v1/list?timeout=60s", fmt.Sprintf(`{"client": %d, "seq": 1, "values": ["personal", "kept"]}`, session.Client))
-		contains(t, answer, `"indexes": [0,1]`)
-	}
-	appendOnce(1)
-	s.paxos("trim", s.File(), "--before", "1", "--yes", "--timeout", "60")
-	ok(t, s.Process(3).Stop())
-	s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--yes", "--timeout", "60") // fetches a backup
-	ok(t, s.Start(3))
-	scraper := &scraper{t: t, client: *s.Client(), check: s.Check}
-	s.until("the server to start", func() bool { return s.Ready(s.ctx, 3) })
-	s.until("a comparison with the peers", func() bool {
-		s.paxos("append", s.File(), "7")
-		time.Sleep(time.Second) // replicas compare once whenever the list has become idle
-		return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0
-	})
-	appendOnce(3)
-	ok(t, s.Stop())
+	simulate(t, func(t *testing.T) {
+		s := serve(t, servers.Options{})
+		_, opened := s.post(1, "/v1/sessions", `{}`)
+		var session struct{ Client uint64 }
+		ok(t, json.Unmarshal([]byte(opened), &session))
+		appendOnce := func(server int) {
+			_, answer := s.post(server, "/v1/list?timeout=60s", fmt.Sprintf(`{"client": %d, "seq": 1, "values": ["personal", "kept"]}`, session.Client))
+			contains(t, answer, `"indexes": [0,1]`)
+		}
+		appendOnce(1)
+		s.paxos("trim", s.File(), "--before", "1", "--yes", "--timeout", "60")
+		ok(t, s.Process(3).Stop())
+		s.paxos("repair", "rebuild", s.DataDir(3), "--cluster", s.File(), "--yes", "--timeout", "60") // fetches a backup
+		ok(t, s.Start(3))
+		scraper := &scraper{t: t, client: *s.Client(), check: s.Check}
+		s.until("the server to start", func() bool { return s.Ready(s.ctx, 3) })
+		s.until("a comparison with the peers", func() bool {
+			s.paxos("append", s.File(), "7")
+			time.Sleep(time.Second) // replicas compare once whenever the list has become idle
+			return figure(scraper.scrape(s.URL(3, "/metrics")), "paxos_comparisons_total") > 0
+		})
+		appendOnce(3)
+		ok(t, s.Stop())
 
-	if entries := s.paxos("inspect", "list", s.DataDir(3)); strings.Contains(entries, "personal") || !strings.Contains(entries, "kept") {
-		t.Errorf("the restored list: %s", entries)
-	}
-	s.paxos("inspect", "verify", s.DataDir(3))
-	s.paxos("inspect", "diff", s.DataDir(3), s.DataDir(1), s.DataDir(2))
+		if entries := s.paxos("inspect", "list", s.DataDir(3)); strings.Contains(entries, "personal") || !strings.Contains(entries, "kept") {
+			t.Errorf("the restored list: %s", entries)
+		}
+		s.paxos("inspect", "verify", s.DataDir(3))
+		s.paxos("inspect", "diff", s.DataDir(3), s.DataDir(1), s.DataDir(2))
+	})
 }
 
 // beyondAnyDisk is a reserve that makes each disk a full one.

@@ -138,7 +138,7 @@ func TestARollingUpgradeFromTheLatestReleaseAndBackLosesNothing(t *testing.T) {
 	needs.LongRun(t)
 	t.Parallel()
 	release := buildRelease(t, latestRelease(t))
-	s := serve(t, servers.Options{Binary: release, Args: []string{"--checkpoint-bytes", "4096"}})
+	s := serveProcesses(t, servers.Options{Binary: release, Args: []string{"--checkpoint-bytes", "4096"}})
 	load := &steadyAppends{serving: s}
 	appender := s.largeClient()
 	load.running.Go(func() { load.run(appender) })

@@ -35,7 +35,7 @@ func (s serving) write() *writers {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	w := &writers{s: s, history: history.NewRecorder(time.Now()), cancel: cancel}
 	for range 8 {
-		c, err := listclient.New(listclient.Config{Servers: s.Addresses(), Timeout: time.Second})
+		c, err := listclient.New(listclient.Config{Servers: s.Addresses(), Dial: s.dialer(), Timeout: time.Second})
 		ok(s.t, err)
 		process := w.history.NewProcess()
 		w.playing.Go(func() {
@@ -100,8 +100,7 @@ func (w *writers) judge(server int) {
 	t.Helper()
 	w.stop()
 	ctx := w.s.ctx
-	c, err := listclient.New(listclient.Config{Servers: []string{w.s.Address(server)}})
-	ok(t, err)
+	c := w.s.connect(w.s.Address(server))
 	defer c.Close()
 	process, final := w.history.NewProcess(), history.List{}
 	w.history.Invoke(process, history.Read, nil)

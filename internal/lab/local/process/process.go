@@ -72,16 +72,21 @@ func (s Spec) openOutputs() (stdout, stderr *os.File, err error) {
 	return stdout, stderr, nil
 }
 
+// arguments returns those of the next start.
+func (s Spec) arguments() []string {
+	// The file `identity` is written last: a store without it has never voted.
+	if _, err := os.Stat(filepath.Join(s.Store, "identity")); errors.Is(err, os.ErrNotExist) {
+		return slices.Concat(s.Args, s.Init)
+	}
+	return s.Args
+}
+
 func start(s Spec, jobs chan<- func()) (*Process, error) {
 	limit, err := s.limitMemory()
 	if err != nil {
 		return nil, err
 	}
-	line := slices.Concat(s.Within, limit, []string{s.Binary}, s.Args)
-	// The file `identity` is written last: a store without it has never voted.
-	if _, err := os.Stat(filepath.Join(s.Store, "identity")); errors.Is(err, os.ErrNotExist) {
-		line = append(line, s.Init...)
-	}
+	line := slices.Concat(s.Within, limit, []string{s.Binary}, s.arguments())
 	command := exec.Command(line[0], line[1:]...)
 	command.Env = append(os.Environ(), s.Env...)
 	p := &Process{Spec: s, command: command, done: make(chan struct{})}

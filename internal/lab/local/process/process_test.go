@@ -234,7 +234,7 @@ func TestChildrenDieWithTheirParent(t *testing.T) {
 		if s := state(child); s == "" || s == "Z" { // a zombie is dead, too
 			return
 		}
-		time.Sleep(pollEvery)
+		time.Sleep(2 * time.Millisecond)
 	}
 	_ = syscall.Kill(child, syscall.SIGKILL)
 	t.Fatal("the child outlived its parent")

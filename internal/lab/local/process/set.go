@@ -11,9 +11,6 @@ import (
 	"time"
 )
 
-// pollEvery is the polling interval of Wait.
-const pollEvery = 2 * time.Millisecond
-
 // Set is the set of child processes of one parent. Its methods are safe for concurrent use.
 type Set struct {
 	// Logs, if not empty, is the directory of the children's logs, which Wait names in its errors.
@@ -21,8 +18,9 @@ type Set struct {
 	// Temporary means that the logs are deleted even after an error, so Wait does not name them.
 	Temporary bool
 
-	jobs  chan func() // for the thread that starts all children
-	start func(Spec) (*Process, error)
+	jobs      chan func() // for the thread that starts all children
+	start     func(Spec) (*Process, error)
+	pollEvery time.Duration // the polling interval of Wait
 
 	mu        sync.Mutex
 	processes []*Process          // running processes, and ended ones that Check must report
@@ -35,7 +33,7 @@ type Set struct {
 // The kernel sends a child its Pdeathsig when the thread that started it ends,
 // not the process, so one thread starts all children, and lives as long as the Set.
 func NewSet() *Set {
-	s := &Set{jobs: make(chan func()), latest: make(map[string]*Process)}
+	s := &Set{pollEvery: 2 * time.Millisecond, jobs: make(chan func()), latest: make(map[string]*Process)}
 	s.start = func(spec Spec) (*Process, error) { return start(spec, s.jobs) }
 	go func() {
 		runtime.LockOSThread() // never unlocked, so that the thread ends with this goroutine
@@ -107,7 +105,7 @@ func (s *Set) Check() error {
 // Wait polls answer until it returns true. It returns an error when ctx
 // ends or a process exits unexpectedly. what names the condition in errors.
 func (s *Set) Wait(ctx context.Context, what string, answer func() (bool, error)) error {
-	tick := time.NewTicker(pollEvery)
+	tick := time.NewTicker(s.pollEvery)
 	defer tick.Stop()
 	for {
 		yes, err := answer()

@@ -21,9 +21,10 @@ type Simulation interface {
 // ErrFailed matches the error of a simulated process whose exit code is not 0.
 var ErrFailed = errors.New("exit status")
 
-// NewSimulatedSet is NewSet for simulated processes. They have no ID, ignore Spec.Init, and can only be stopped or killed.
+// NewSimulatedSet is NewSet for simulated processes. They have no ID, and can only be stopped or killed.
 func NewSimulatedSet(simulation Simulation) *Set {
 	s := NewSet()
+	s.pollEvery = 20 * time.Millisecond // simulated waiting is free, but each poll is not
 	s.start = func(spec Spec) (*Process, error) { return simulate(spec, simulation) }
 	return s
 }
@@ -35,6 +36,7 @@ func simulate(spec Spec, simulation Simulation) (*Process, error) {
 	}
 	ctx, terminate := context.WithCancel(context.Background())
 	p := &Process{Spec: spec, began: time.Now(), done: make(chan struct{})}
+	spec.Args = spec.arguments()
 	p.signal = func(signal os.Signal) error {
 		switch {
 		case p.Ended():

@@ -1,6 +1,6 @@
 // Package servers runs the list servers of a cluster as real processes
 // on this host, for `paxos start-servers` and tests. Each server is a
-// child process of the same binary with its own data directory.
+// child process of the same binary with its own data directory, unless a test sets Options.Simulation.
 //
 //   - cluster.go: a cluster: its directory, its cluster file, and the start
 //     of its servers, also of those that join and are not in the file;
