@@ -14,12 +14,13 @@ import (
 	"paxos/engine"
 	"paxos/engine/metrics"
 	"paxos/internal/lab/ailment"
+	"paxos/internal/lab/testutil/size"
 	nodemetrics "paxos/internal/node/metrics"
 )
 
 func TestAilments(t *testing.T) {
 	t.Parallel()
-	ailment.Check(t, ailment.Reserve|ailment.StateMachine|ailment.Connections, func(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
+	ailment.Check(t, size.Pick(ailment.Sample, ailment.Whole), ailment.Reserve|ailment.StateMachine|ailment.Connections, func(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
 		return &ailingNodes{t: t, hosts: hosts, running: make([]atomic.Pointer[ailingNode], len(hosts))}
 	})
 }

@@ -9,36 +9,38 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"paxos/cmd/paxos/internal/cli"
 	"paxos/cmd/paxos/internal/servers"
 	"paxos/internal/core/health"
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/needs"
+	"paxos/internal/lab/testutil/size"
 	"paxos/server/listclient"
 )
 
 func TestAilments(t *testing.T) {
-	defer cli.OnHangup(func() {})() // the goroutines of os/signal must start outside a bubble
-	ailment.Check(t, ailment.Reserve|ailment.Connections|ailment.Certificates, newAilingServers)
+	t.Parallel()
+	ailment.Check(t, size.Pick(ailment.Sample, ailment.Whole), ailment.Reserve|ailment.Connections|ailment.Certificates, newAilingServers)
 }
 
 // ailingServers implements ailment.Cluster with the commands "server" and "status", TLS, and the flags of the manifest.
 type ailingServers struct {
-	t      *testing.T
-	hosts  []*ailment.Host
-	ca     *needs.Authority
-	client http.Client
+	t       *testing.T
+	program app
+	file    string // the cluster file
+	hosts   []*ailment.Host
+	ca      *needs.Authority
+	client  http.Client
 }
 
 func newAilingServers(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
-	t.Chdir(t.TempDir()) // commands dial in the network of the working folder
 	nextYear := time.Now().AddDate(1, 0, 0)
-	c := &ailingServers{t: t, hosts: hosts, ca: needs.NewAuthorityUntil(t, "ca", nextYear)}
+	c := &ailingServers{t: t, program: inProcess(t), file: filepath.Join(t.TempDir(), "servers"), hosts: hosts, ca: needs.NewAuthorityUntil(t, "ca", nextYear)}
 	// Like the probes of Kubernetes, it accepts any certificate.
 	c.client.Transport = &http.Transport{DialContext: testbed.NetworkOf(t).DialContext, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
 	t.Cleanup(c.client.CloseIdleConnections)
@@ -50,15 +52,15 @@ func newAilingServers(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
 		}
 		h.Certify(nextYear)
 	}
-	writeFile(t, "servers", lines)
+	writeFile(t, c.file, lines)
 	return c
 }
 
 func (c *ailingServers) Run(ctx context.Context, member int) error {
 	h := c.hosts[member]
 	own := c.ca.Path(fmt.Sprint(member))
-	return fmt.Errorf("exit code %d", run(ctx, []string{
-		"server", "--cluster", "servers", "--node", h.Address, "--listen", h.Address, "--data-dir", h.Volume.Dir(), "--init-all", "--auto-rebuild",
+	return fmt.Errorf("exit code %d", c.program.run(ctx, []string{
+		"server", "--cluster", c.file, "--node", h.Address, "--listen", h.Address, "--data-dir", h.Volume.Dir(), "--init-all", "--auto-rebuild",
 		"--tls-cert", own + ".pem", "--tls-key", own + ".key", "--peer-ca", c.ca.Path("ca.pem"),
 		"--checkpoint-bytes", fmt.Sprint(ailment.CheckpointBytes),
 	}, strings.NewReader(""), io.Discard, h.Log.Before(c.t.Output())))
@@ -124,7 +126,7 @@ func (c *ailingServers) Look() []ailment.Sight {
 		s.MayFail = &view.MayFail
 	}
 	var out bytes.Buffer
-	run(c.t.Context(), []string{"status", "servers", "--json", "--tls-ca", c.ca.Path("ca.pem")}, strings.NewReader(""), &out, c.t.Output())
+	c.program.run(c.t.Context(), []string{"status", c.file, "--json", "--tls-ca", c.ca.Path("ca.pem")}, strings.NewReader(""), &out, c.t.Output())
 	ok(c.t, json.Unmarshal(out.Bytes(), &view))
 	return sights
 }

@@ -31,37 +31,65 @@ var places = []place{
 	{name: "follower", spread: 4 * testbed.Delay},
 }
 
+// Extent selects how much of the table is checked.
+type Extent int
+
+const (
+	// Whole tries each ailment in all its situations.
+	Whole Extent = iota
+	// Sample tries each ailment in one situation, which depends on the parts that the members have.
+	Sample
+)
+
 // Check runs a subtest for each ailment that applies to members with these parts, at the leader, at a follower and on all members.
 // It calls setUp in each, in simulated time, with three hosts.
-func Check(t *testing.T, has Parts, setUp func(*testing.T, []*Host) Cluster) {
-	run := func(name string, a Ailment, test func(*trial)) {
-		t.Run(a.Name+"/"+name, func(t *testing.T) {
-			testbed.Test(t, func(t *testing.T) { test(newTrial(t, a, setUp)) })
-		})
-	}
+func Check(t *testing.T, extent Extent, has Parts, setUp func(*testing.T, []*Host) Cluster) {
+	baselines := map[place]time.Duration{} // not from a subtest, which -run could leave out
 	for _, p := range places {
-		var baseline time.Duration // not from a subtest, which -run could leave out
-		testbed.Test(t, func(t *testing.T) { baseline = newTrial(t, dead, setUp).underLoad(p) })
-		for _, a := range Table(has) {
-			if a.alone != nil {
-				run(p.name, a, func(r *trial) {
-					gap := r.underLoad(p)
-					r.t.Logf("longest wait %v; with a dead %s %v", gap, p.name, baseline)
-					if gap > baseline+p.spread {
-						r.t.Error("the sick member costs more than a dead one")
-					}
-				})
-			}
-			if a.oneWrite {
-				run("idle "+p.name, a, func(r *trial) { r.withOneWrite(p) })
-			}
+		testbed.Test(t, func(t *testing.T) { baselines[p] = newTrial(t, dead, setUp).underLoad(p) })
+	}
+	for row, a := range table {
+		if !a.appliesTo(has) {
+			continue
+		}
+		chosen := situations(a, baselines)
+		if extent == Sample {
+			chosen = chosen[(row+int(has))%len(chosen):][:1]
+		}
+		for _, s := range chosen {
+			t.Run(a.Name+"/"+s.name, func(t *testing.T) {
+				testbed.Test(t, func(t *testing.T) { s.check(newTrial(t, a, setUp)) })
+			})
 		}
 	}
-	for _, a := range Table(has) {
-		if a.onAll != nil {
-			run("all", a, (*trial).onAll)
+}
+
+// situation is one way to try an ailment.
+type situation struct {
+	name  string
+	check func(*trial)
+}
+
+// situations returns those in which an ailment is checked. baselines has the longest waits with a dead member.
+func situations(a Ailment, baselines map[place]time.Duration) (all []situation) {
+	for _, p := range places {
+		if a.alone != nil {
+			all = append(all, situation{p.name, func(r *trial) {
+				gap := r.underLoad(p)
+				r.t.Logf("longest wait %v; with a dead %s %v", gap, p.name, baselines[p])
+				if gap > baselines[p]+p.spread {
+					r.t.Error("the sick member costs more than a dead one")
+				}
+			}})
+		}
+		if a.oneWrite {
+			all = append(all, situation{"idle " + p.name, func(r *trial) { r.withOneWrite(p) }})
 		}
 	}
+	if a.onAll != nil {
+		all = append(all, situation{"all", (*trial).onAll})
+	}
+	return all
 }
 
 // underLoad returns the longest wait of a client of the healthy members, from before the ailment until after the return.

@@ -104,8 +104,10 @@ var table = []Ailment{
 
 // Table returns the ailments that a member with these parts can have.
 func Table(has Parts) []Ailment {
-	return slices.DeleteFunc(slices.Clone(table), func(a Ailment) bool { return a.needs&^has != 0 })
+	return slices.DeleteFunc(slices.Clone(table), func(a Ailment) bool { return !a.appliesTo(has) })
 }
+
+func (a Ailment) appliesTo(has Parts) bool { return a.needs&^has == 0 }
 
 // alerts returns those that the table expects anywhere.
 func alerts() (all []*alert) {

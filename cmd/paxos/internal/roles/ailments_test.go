@@ -14,6 +14,7 @@ import (
 
 	"paxos/internal/lab/ailment"
 	"paxos/internal/lab/testutil/ensure"
+	"paxos/internal/lab/testutil/size"
 	"paxos/internal/node"
 	"paxos/internal/node/meter"
 	"paxos/internal/node/metrics"
@@ -24,7 +25,7 @@ import (
 )
 
 func TestAilments(t *testing.T) {
-	ailment.Check(t, 0, func(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
+	ailment.Check(t, size.Pick(ailment.Sample, ailment.Whole), 0, func(t *testing.T, hosts []*ailment.Host) ailment.Cluster {
 		quorum, err := protocol.QuorumOf(len(hosts))
 		ensure.NoError(t, err)
 		c := &ailingRoles{t: t, hosts: hosts, quorum: quorum, network: memory.NewNetwork(1), running: make([]atomic.Pointer[rolePair], len(hosts))}
