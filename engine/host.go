@@ -106,7 +106,7 @@ func StartHost(o HostOptions) (*Host, error) {
 	}
 	h.connections = shared.New(shared.Options{
 		Self: h.options.Self, Log: h.options.Log, Dial: byName(h.dialPeer), DialBack: h.options.dialBack(h.peers, h.dialPeer),
-		Header: http.Header{formatHeader: {formatNumber}}, AddHeader: h.options.withTokens(h.introduce), Authorize: h.authorizePeer,
+		AddHeader: h.options.withTokens(h.introduce), Authorize: h.authorizePeer,
 	})
 	go func() {
 		if err := h.peers.serve(http.HandlerFunc(h.servePeer), h.options.Log); err != nil {

@@ -288,7 +288,6 @@ func TestAGroupMovesToAnotherHost(t *testing.T) {
 	})
 }
 
-// Hosts name the formats that they can read when they connect, as single nodes do.
 func TestAGroupTakesLargeCommands(t *testing.T) {
 	simulate(t, func(t *testing.T) {
 		nodes := startGroupWith(t, startHosts(t, 3), "g", Options{CommandBytes: MaxLargeCommand})
@@ -302,11 +301,6 @@ func TestAGroupTakesLargeCommands(t *testing.T) {
 				t.Fatal(err)
 			}
 			wantValue(t, nodes[(i+1)%3], command)
-		}
-		for _, p := range nodes[0].Peers() {
-			if nodes[0].transport.LastHeader(p.ID).Get(formatHeader) != formatNumber {
-				t.Errorf("the format of node %d is unknown", p.ID)
-			}
 		}
 	})
 }

@@ -36,12 +36,6 @@ const (
 	completePoll  = 5 * time.Millisecond
 )
 
-// formatHeader has a number that release 0.7 requires of each node before it stores large commands or values, or adds a witness.
-const (
-	formatHeader = "Paxos-Format"
-	formatNumber = "4"
-)
-
 // dataKind is a way to store data in several entries.
 type dataKind struct {
 	split func(data []byte, size int) [][]byte

@@ -166,7 +166,7 @@ func (e *Engine) connect() (peerTransport, error) {
 	dial := e.identity.Dial(e.options.dialAt)
 	return stream.New(stream.Options{
 		Self: e.self(), Cluster: e.identity.Cluster, Log: e.log, Dial: byName(dial),
-		Header: http.Header{formatHeader: {formatNumber}}, AddHeader: e.options.withTokens(e.identity.Introduce), Authorize: e.authorizePeer,
+		AddHeader: e.options.withTokens(e.identity.Introduce), Authorize: e.authorizePeer,
 		DialBack: e.options.dialBack(e.peers, dial),
 	}), nil
 }

@@ -17,8 +17,6 @@ const (
 	pingEvery = time.Second
 	// absentAfter is the number of missed pings after which a host is absent.
 	absentAfter = 4
-	// pingHeader announces the pings. Without it, release 0.7 counts a silent host as present.
-	pingHeader = "Paxos-Pings"
 )
 
 // watchHosts sends pings and counts the missed ones, until the connections are closed.

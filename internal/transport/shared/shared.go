@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"hash/crc32"
-	"maps"
 	"net"
 	"net/http"
 	"runtime"
@@ -23,13 +22,12 @@ import (
 // ErrJoined is returned by Join if the process already has a node of the cluster.
 var ErrJoined = errors.New("shared: this process already has a node of the cluster")
 
-// Options configures Connections. Only Self is required. Dial, DialBack, Header, AddHeader and Authorize are as in package stream.
+// Options configures Connections. Only Self is required. Dial, DialBack, AddHeader and Authorize are as in package stream.
 type Options struct {
 	Self      string // host:port at which the other hosts reach this one
 	Log       hclog.Logger
 	Dial      func(ctx context.Context, address string) (net.Conn, error)
 	DialBack  *httpx.DialBack
-	Header    http.Header
 	AddHeader func(http.Header)
 	Authorize func(*http.Request) error
 }
@@ -67,14 +65,12 @@ func hostID(address string) protocol.NodeID {
 func New(o Options) *Connections {
 	var logOwner logger.Owner
 	o.Log, logOwner = logger.Queued(o.Log)
-	header := http.Header{pingHeader: {"1"}}
-	maps.Copy(header, o.Header)
 	c := &Connections{
 		silent: make(map[protocol.NodeID]int),
 		self:   o.Self, log: o.Log, logOwner: logOwner, ended: make(chan struct{}), nodes: make(map[protocol.ClusterID]*Transport),
 		stream: stream.New(stream.Options{
 			Self: protocol.Peer{Role: protocol.RoleServer, ID: hostID(o.Self)}, Cluster: betweenHosts,
-			Log: o.Log, Dial: o.Dial, DialBack: o.DialBack, Header: header, AddHeader: o.AddHeader, Authorize: o.Authorize,
+			Log: o.Log, Dial: o.Dial, DialBack: o.DialBack, AddHeader: o.AddHeader, Authorize: o.Authorize,
 		}),
 	}
 	go c.receive()

@@ -117,7 +117,7 @@ func TestAuthorizeSeesTheRequestAndMayRefuse(t *testing.T) {
 		return nil
 	}
 	bad, good := options(2), options(3)
-	good.Header = http.Header{"Authorization": {"Bearer secret"}}
+	good.AddHeader = func(h http.Header) { h.Set("Authorization", "Bearer secret") }
 	a, b, c := start(t, o), start(t, bad), start(t, good)
 	everybody := map[protocol.NodeID]string{1: a.address, 2: b.address, 3: c.address}
 	for _, s := range []*server{a, b, c} {

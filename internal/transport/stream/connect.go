@@ -79,10 +79,7 @@ func (p *peer) upgrade(conn net.Conn, r *route) error {
 		Method: http.MethodGet,
 		URL:    &url.URL{Path: o.Path},
 		Host:   p.address,
-		Header: o.Header.Clone(),
-	}
-	if request.Header == nil {
-		request.Header = make(http.Header)
+		Header: make(http.Header),
 	}
 	if o.AddHeader != nil {
 		o.AddHeader(request.Header)

@@ -17,7 +17,7 @@
 // connections that the others made. So there are two connections between two servers, and
 // simultaneous dials do not conflict. A new connection from a server replaces its previous one.
 //
-// The upgrade request is as follows, with the additional headers of Options.Header. IDs are
+// The upgrade request is as follows, with the additional headers of Options.AddHeader. IDs are
 // decimal, the cluster has 16 hexadecimal digits:
 //
 //	GET /peer HTTP/1.1

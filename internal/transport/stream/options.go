@@ -59,9 +59,8 @@ type Options struct {
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// DialBack is set by package engine; see "Stale names". Other programs leave it nil.
 	DialBack *httpx.DialBack
-	// Header is added to each upgrade request, for Authorize and Transport.LastHeader on the other side.
-	Header http.Header
-	// AddHeader, if not nil, adds to the header of each upgrade request what changes over time.
+	// AddHeader, if not nil, adds to the header of each upgrade request, for Authorize and
+	// Transport.LastHeader on the other side.
 	AddHeader func(http.Header)
 	// Authorize, if not nil, checks an upgrade request by its certificate or headers. Its
 	// error refuses the request with status 403 and the error's text. It is called before the
