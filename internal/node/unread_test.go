@@ -86,19 +86,29 @@ func TestAPassingReadErrorDoesNotHideAnOlderCopy(t *testing.T) {
 	}
 }
 
-func TestAGapLeavesTheLogOnceThereIsALeader(t *testing.T) {
+func TestAStoreWithAGapIsSightedAgainOnceThereIsALeader(t *testing.T) {
 	w := newManualCluster(t, 1, 3)
 	h, _ := w.led(3)
 	h.restartWithout("01.wal")
 	gaps := 0
 	h.tune = func(_ *Options, e *Env) { e.Watch.Restored = func(r storage.Restored) { gaps = len(r.Gaps) } }
-	for _, want := range []int{1, 0} {
+	for range 2 { // the gap is no reason to refuse a later start
 		h.kill()
-		if h.start(); gaps != want {
-			t.Errorf("%d gaps, want %d", gaps, want)
+		if h.start(); gaps != 1 {
+			t.Errorf("%d gaps, want 1", gaps)
 		}
 		w.pass(5 * time.Second)
 	}
+
+	// The peers notice this copy only if the store has reported its progress since the start.
+	revert := h.snapshot()
+	w.appendAll([]string{"after"})
+	w.pass(4 * time.Second)
+	h.killNine()
+	w.under = nil
+	revert()
+	h.startAfresh()
+	h.expectEnd(storage.ErrOutdated)
 }
 
 func TestAFoundingIDThatNoServerCouldReadReturns(t *testing.T) {

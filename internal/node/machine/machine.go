@@ -114,9 +114,7 @@ func (m *Machine) Settle(now protocol.Time) {
 	m.Comparer.Ask(now, m.caughtUp(now), &m.out)
 	// Applying comes first, because it makes room in the windows of the proposer and the front end.
 	m.applyAll(now)
-	if m.takeGap() {
-		m.ReplaceLog() // after a downgrade, release 0.4 would take a gap for lost votes
-	}
+	m.takeGap()
 	if !m.Space.Stranded() {
 		m.beginRecoveryRead()
 	}

@@ -54,13 +54,11 @@ func (m *Machine) NoteGaps(gaps []wal.Gap) {
 	}
 }
 
-// takeGap reports, once, that a log with gaps must be replaced. That is due when a leader was heard.
-func (m *Machine) takeGap() bool {
-	if !m.recovery.gapped || !m.Acceptor.HeardLeader() {
-		return false
+// takeGap accepts a log with gaps once a leader was heard. The store then reports its progress again; see needsSightings.
+func (m *Machine) takeGap() {
+	if m.recovery.gapped && m.Acceptor.HeardLeader() {
+		m.recovery.gapped = false
 	}
-	m.recovery.gapped = false
-	return true
 }
 
 // needsSightings reports whether the peers must keep what they saw of this store before a salvage; see gate.Own.SetGaps.
