@@ -143,8 +143,7 @@ type Options struct {
 	SnapshotBytes int64
 	// CommandBytes is the maximum size of a command, from MaxCommand, which is the default, up to
 	// MaxLargeCommand. It needs a Machine. It applies to commands that this node proposes, and may
-	// differ between nodes. Set it only when all nodes run a release that has this option: earlier
-	// ones cannot read longer commands, and would have to be upgraded to continue.
+	// differ between nodes.
 	CommandBytes int
 	// ScrubInterval is the pause between two passes of the scrubber, which reads the store in the
 	// background, so that damage is repaired before it is needed. 0: one hour; negative: no scrubber.

@@ -18,11 +18,10 @@ import (
 
 // roleHost is a folder with a config file, on one host of an isolated network.
 type roleHost struct {
-	t       *testing.T
-	within  []string
-	dir     string
-	program string
-	flags   []string // of every command
+	t      *testing.T
+	within []string
+	dir    string
+	flags  []string // of every command
 }
 
 // twoRoleHosts returns two hosts whose routes lead multicast to each other, through eth0.
@@ -36,7 +35,7 @@ func twoRoleHosts(t *testing.T, config string) (a, b roleHost) {
 	t.Cleanup(network.Close)
 	ok(t, network.AllowMulticast())
 	host := func(i int) roleHost {
-		h := roleHost{t: t, within: network.Within(i), dir: t.TempDir(), program: os.Args[0]}
+		h := roleHost{t: t, within: network.Within(i), dir: t.TempDir()}
 		writeFile(t, filepath.Join(h.dir, "paxos.conf"), config)
 		return h
 	}
@@ -49,7 +48,7 @@ func (h roleHost) with(flags ...string) roleHost {
 }
 
 func (h roleHost) command(line string) []string {
-	return slices.Concat(h.within, []string{h.program}, strings.Fields(line), []string{"--config", filepath.Join(h.dir, "paxos.conf")}, h.flags)
+	return slices.Concat(h.within, []string{os.Args[0]}, strings.Fields(line), []string{"--config", filepath.Join(h.dir, "paxos.conf")}, h.flags)
 }
 
 // start starts a role with a new store, and waits for its start line. Its stdout is the file of its name.
@@ -191,23 +190,19 @@ func TestAFirewallLeavesATraceInEachMessageAboutSilence(t *testing.T) {
 	}
 }
 
-// releaseOpenByDefault is the last release whose roles leave loopback without a key.
-const releaseOpenByDefault = "ca40d62a"
-
-func TestKeylessRolesJoinThoseOfRelease07OnlyWithInsecure(t *testing.T) {
+func TestKeylessRolesJoinInsecureOnesOnlyWithInsecure(t *testing.T) {
 	first, second := twoRoleHosts(t, testConfig)
-	old := first
-	old.program = buildRelease(t, releaseOpenByDefault)
-	old.startAll("acceptor 1", "proposer 1", "learner 1")
+	near := first.with("--insecure")
+	near.startAll("acceptor 1", "proposer 1", "learner 1")
 	apart := first.start("learner 3") // beside them, but on lo
 
-	insecure := second.with("--insecure")
-	contains(t, insecure.start("acceptor 2").logs("NOT AUTHENTICATED"), "eth0") // each majority has both programs
-	insecure.start("learner 2")
-	old.submit("old")
-	insecure.submit("new")
-	old.learns("learner 1", "old\nnew\n")
-	insecure.learns("learner 2", "old\nnew\n")
+	far := second.with("--insecure")
+	contains(t, far.start("acceptor 2").logs("NOT AUTHENTICATED"), "eth0") // each majority has both hosts
+	far.start("learner 2")
+	near.submit("near")
+	far.submit("far")
+	near.learns("learner 1", "near\nfar\n")
+	far.learns("learner 2", "near\nfar\n")
 
 	contains(t, apart.logs("received no datagrams"), keylessLoopback)
 	status := commandTo(t, first.dir, os.DevNull, first.command("status")...)

@@ -17,9 +17,6 @@ import (
 	"paxos/server/listclient"
 )
 
-// releaseWithoutPeerToken is the last release that sends no token to its peers.
-const releaseWithoutPeerToken = "ca40d62a"
-
 // tokenCluster is three servers under load, each with a token file of its own. Its restarts wait until
 // the server is ready and appends have succeeded, so a step fails if it cuts a server off.
 type tokenCluster struct {
@@ -149,27 +146,32 @@ func TestAPeerAuthorityIsAddedOneServerAtATime(t *testing.T) {
 	c.finish()
 }
 
-func TestServersWithATokenAreUpgradedInTwoRoundsAndGoBackInTwo(t *testing.T) {
-	release := buildRelease(t, releaseWithoutPeerToken)
-	c := newTokenCluster(t, servers.Options{Binary: release}, "clients\n")
+func TestInsecureIsAddedAndRemovedOneServerAtATime(t *testing.T) {
+	c := newTokenCluster(t, servers.Options{}, "clients\n")
 	c.round(thisProgram, "--insecure")
 	c.wantPeerStatus("wrong", http.StatusOK)
 	c.round(thisProgram)
 	c.wantPeerStatus("wrong", http.StatusUnauthorized)
-	c.round(thisProgram, "--insecure")
+	c.finish()
+}
+
+func TestARollingUpgradeOfServersWithATokenAndBackNeedsNoInsecure(t *testing.T) {
+	release := buildRelease(t, latestRelease(t))
+	c := newTokenCluster(t, servers.Options{Binary: release}, "clients\n")
+	c.round(thisProgram)
+	c.wantPeerStatus("wrong", http.StatusUnauthorized)
 	c.round(release)
 	c.finish()
 }
 
-func TestServersBeyondLoopbackGetTheirFirstTokenDuringTheUpgrade(t *testing.T) {
+func TestServersBeyondLoopbackGetTheirFirstTokenInTwoRounds(t *testing.T) {
 	needs.LongRun(t)
 	needs.SkipIf(t, servers.NetworkPossible())
 	t.Parallel()
-	release := buildRelease(t, releaseWithoutPeerToken)
 	network, err := servers.NewNetwork(3)
 	ok(t, err)
 	t.Cleanup(network.Close)
-	s := serveProcesses(t, servers.Options{Binary: release, Network: network})
+	s := serveProcesses(t, servers.Options{Network: network}) // which makes them insecure
 	appender, err := listclient.New(listclient.Config{Servers: s.Addresses(), Dial: network.DialContext, GiveUp: testTimeout})
 	ok(t, err)
 	defer appender.Close()
@@ -185,26 +187,22 @@ func TestServersBeyondLoopbackGetTheirFirstTokenDuringTheUpgrade(t *testing.T) {
 			t.Errorf("%s from another host: %d %s", path, status, answer)
 		}
 	}
-	load.restartAll(thisProgram, append(admin, "--insecure")...)
-	load.restartAll(release)
 	load.stop()
 	if length, err := appender.Length(s.ctx); err != nil || length != load.acked.Load() {
 		t.Errorf("%d appends succeeded, but the length is %d, %v", load.acked.Load(), length, err)
 	}
 }
 
-func TestAnUpgradeWithoutInsecureIsExplained(t *testing.T) {
-	c := newTokenCluster(t, servers.Options{Binary: buildRelease(t, releaseWithoutPeerToken)}, "clients\n")
+func TestAWrongTokenOfAServerIsExplained(t *testing.T) {
+	c := newTokenCluster(t, servers.Options{}, "clients\n")
 	ok(t, c.Process(1).Stop())
-	spec := c.Spec(1, "--token-file", c.file(1))
-	spec.Binary = thisProgram
-	_, err := c.Set.Start(spec)
+	_, err := c.Set.Start(c.Spec(1, "--token-file", tokenFile(t, "other\nclients"))) // it sends only the first one
 	ok(t, err)
 	c.until("the cause in the status", func() bool {
 		code, status, _ := call(t, "", slices.Concat([]string{"status", c.File()}, c.flags)...)
-		return code == cli.ExitOK && strings.Contains(status, "Wrong token between server 1 and 2") && strings.Contains(status, "--insecure")
+		return code == cli.ExitOK && strings.Contains(status, "Wrong token between server 2 and 1: give all servers the same token files")
 	})
-	c.until("the cause in the log", func() bool { return strings.Contains(c.log(1), "with --insecure") })
-	c.restart(1, thisProgram, "--token-file", c.file(1), "--insecure")
+	c.until("the cause in the log", func() bool { return strings.Contains(c.log(1), "wrong token: give all nodes the same token files") })
+	c.restart(1, thisProgram, "--token-file", c.file(1))
 	c.stopAndCompare(0, c.flags...)
 }

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// helpHeader turns a request for the members into a helpRequest, in JSON. Earlier
-	// releases ignore it, so the answer to such a request has the header, too.
+	// helpHeader turns a request for the members into a helpRequest, in JSON. Release 0.3
+	// ignores it, so the answer to such a request has the header, too.
 	helpHeader = "Paxos-Help"
 	// helpTimeout limits one request, and checkStep the reading for one copyCheck.
 	helpTimeout = 30 * time.Second
@@ -52,7 +52,7 @@ type copyCheck struct {
 	Begun      bool   `json:"begun"`
 	Generation uint32 `json:"generation"` // of the newest image when the check began
 	Piece      uint32 `json:"piece"`
-	Pieces     uint32 `json:"pieces"` // of that image; 0 before release 0.5
+	Pieces     uint32 `json:"pieces"` // of that image; an older one that takes its place may have more
 	Chunk      uint64 `json:"chunk"`
 	Chunks     uint64 `json:"chunks"` // on the disk when the check began
 	Whole      bool   `json:"whole"`

@@ -54,8 +54,7 @@ func (s *Server) evictEarlierSessions(ctx context.Context) error {
 	earlier, err := ask(ctx, s, s.earlierSessions)
 	for round := 0; err == nil && len(earlier) > 0; round++ {
 		if round == evictRounds {
-			return fmt.Errorf("%w: session %d may be from before this node's start, and is still in use: try again, and upgrade any member that runs an earlier release",
-				ErrBusy, earlier[0])
+			return fmt.Errorf("%w: session %d may be from before this node's start, and is still in use: try again", ErrBusy, earlier[0])
 		}
 		if err := s.openUnused(ctx); err != nil {
 			return err

@@ -16,7 +16,7 @@ type PinAnswer struct {
 	Applied protocol.Instance `json:"applied,omitempty"` // the process had applied at least this instance
 	Error   string            `json:"error,omitempty"`   // why the process did not pin the store
 
-	LogLimit int64 `json:"log_limit,omitempty"` // in bytes; release 0.7 neither sends nor reads it
+	LogLimit int64 `json:"log_limit,omitempty"` // in bytes
 }
 
 // PinVersion is the version of PinAnswer.

@@ -55,8 +55,7 @@ func (c *Check) Result(members []protocol.Member) error {
 		case !r.Runs.Has(c.feature):
 			remedies = append(remedies, fmt.Sprintf("upgrade %s", Name(m)))
 		case !r.Permits(c.feature):
-			// The report of a member that is held at version 1 cannot be told from that of one with a machine.
-			remedies = append(remedies, fmt.Sprintf("%s has a state machine, which rules them out, or must be restarted without its version hold", Name(m)))
+			remedies = append(remedies, fmt.Sprintf("%s has a state machine, which rules them out", Name(m)))
 		}
 	}
 	if remedies == nil {

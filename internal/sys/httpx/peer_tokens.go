@@ -2,7 +2,6 @@ package httpx
 
 import (
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 )
@@ -31,9 +30,6 @@ func CheckPeer(r *http.Request, accepted []string) error {
 		if tokens.match(r.Header.Get(name)) {
 			return nil
 		}
-	}
-	if r.Header.Get(peerHeaders[0]) == "" {
-		return fmt.Errorf("%w; this one has sent none: if it runs release 0.7 or earlier, start the others with --insecure (Options.Insecure) until it is upgraded", ErrPeerToken)
 	}
 	return ErrPeerToken
 }

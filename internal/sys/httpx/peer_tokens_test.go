@@ -25,8 +25,5 @@ func TestAPeerMustSendOneOfTheAcceptedTokens(t *testing.T) {
 		if errors.Is(err, ErrPeerToken) == c.admitted {
 			t.Errorf("%+v: %v", c, err)
 		}
-		if err != nil && strings.Contains(err.Error(), "--insecure") != (c.sent == "") {
-			t.Errorf("%+v: only a peer without a token may be an earlier release: %v", c, err)
-		}
 	}
 }

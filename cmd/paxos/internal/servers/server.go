@@ -142,7 +142,7 @@ func (f *serverFlags) register(cmd *cobra.Command) {
 	f.logBytes.Register(cmd)
 	flags.Uint32Var(&f.priority, "priority", 0, "take over the leadership from a server with a lower `PRIORITY` when this one is up to date")
 	f.scrub.Register(cmd)
-	f.maxValue.Register(cmd, "; raise it on all servers, after they and their clients are upgraded")
+	f.maxValue.Register(cmd, "; raise it on all servers")
 	flags.DurationVar(&f.drain, "drain", 0, "before a stop, fail /readyz but serve requests for this `DURATION`, so that load balancers notice")
 	f.security.register(cmd)
 	f.monitoring.Register(cmd)

@@ -83,7 +83,7 @@ func (v *ClusterView) WriteText(out io.Writer) error {
 }
 
 // sameTokens is the remedy for servers that refuse each other's token.
-const sameTokens = "give all servers the same token files; if some send none until they are upgraded, start the others with --insecure"
+const sameTokens = "give all servers the same token files"
 
 // badLinks returns a line for each link that a member reports as bad.
 func (v *ClusterView) badLinks() (text string) {
