@@ -119,9 +119,6 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - name: PAXOS_DRAIN # until no node sends new connections to a pod that stops
               value: 10s
-            - name: PAXOS_INSECURE # lets in servers that send no token, during an upgrade from 0.7 or earlier
-              valueFrom:
-                configMapKeyRef: {name: paxos-insecure, key: PAXOS_INSECURE, optional: true}
           ports:
             - {name: http, containerPort: 5000}
           # /healthz does not depend on other servers, so the loss of a majority restarts no pod.

@@ -56,16 +56,7 @@ type kubePod struct {
 }
 
 type kubeContainer struct {
-	Args []string
-	Env  []struct {
-		Name string
-		From struct {
-			Ref struct {
-				Name, Key string
-				Optional  bool
-			} `yaml:"configMapKeyRef"`
-		} `yaml:"valueFrom"`
-	}
+	Args    []string
 	EnvFrom []struct {
 		Ref struct{ Name string } `yaml:"configMapRef"`
 	} `yaml:"envFrom"`
@@ -147,19 +138,6 @@ func (k *kubeCluster) createSecret(name string) {
 	k.t.Fatalf("the manifest does not require the Secret %s", name)
 }
 
-// env returns the variables that a pod takes from single keys of the ConfigMaps that exist.
-func (k *kubeCluster) env() (env []string) {
-	for _, e := range k.container.Env {
-		ref := e.From.Ref
-		if value, found := k.objects["ConfigMap/"+ref.Name].Data[ref.Key]; found {
-			env = append(env, e.Name+"="+value)
-		} else if ref.Name != "" && !ref.Optional {
-			k.t.Fatalf("no pod starts without the ConfigMap %s", ref.Name)
-		}
-	}
-	return env
-}
-
 func (k *kubeCluster) volume(pod int) string { return filepath.Join(k.dir, fmt.Sprint("data-", pod)) }
 
 // start starts a pod with the command line of the manifest, and the ConfigMaps that exist.
@@ -168,12 +146,12 @@ func (k *kubeCluster) start(pod int) *programProcess {
 	within := k.network.Within(pod + 1)
 	volumes := map[string]string{"data": k.volume(pod), "cluster": filepath.Join(k.dir, "etc"), "token": filepath.Join(k.dir, "token")}
 	if k.image == nil {
-		within = append(within, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh", "env")
+		within = append(within, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh")
 		var paths []string
 		for _, m := range k.container.Mounts {
 			paths = append(paths, m.Path+"/", volumes[m.Name]+"/")
 		}
-		k.pods[pod] = programWithin(k.t, append(within, k.env()...), k.dir, os.DevNull, k.args(pod, paths...)...)
+		k.pods[pod] = programWithin(k.t, within, k.dir, os.DevNull, k.args(pod, paths...)...)
 		return k.pods[pod]
 	}
 	mounts := []containerMount{bindMount(filepath.Join(k.dir, "hosts"), "/etc/hosts", true)}
@@ -265,18 +243,15 @@ func TestTheCommandLineAndProbesOfTheKubernetesManifest(t *testing.T) {
 		return status == http.StatusOK
 	})
 
-	// The two rolling updates of an upgrade. The ConfigMap opens /peer, but never the list.
-	for _, insecure := range []map[string]string{{"PAXOS_INSECURE": "true"}, nil} {
-		k.objects["ConfigMap/paxos-insecure"] = kubeObject{Data: insecure}
-		for pod := range 3 {
-			k.pods[pod].stopCleanly()
-			k.start(pod)
-			k.await(pod, k.container.Readiness)
-		}
-		list, peer := k.statusWithoutToken(0, "/v1/list"), k.statusWithoutToken(0, "/peer")
-		if list != http.StatusUnauthorized || (peer == http.StatusUnauthorized) != (insecure == nil) {
-			t.Errorf("with %v and no token: status %d for the list, %d for /peer", insecure, list, peer)
-		}
+	// A rolling update.
+	for pod := range 3 {
+		k.pods[pod].stopCleanly()
+		k.start(pod)
+		k.await(pod, k.container.Readiness)
+	}
+	list, peer := k.statusWithoutToken(0, "/v1/list"), k.statusWithoutToken(0, "/peer")
+	if list != http.StatusUnauthorized || peer != http.StatusUnauthorized {
+		t.Errorf("without a token: status %d for the list, %d for /peer", list, peer)
 	}
 	if _, answer := k.request(0, http.MethodGet, "/v1/list/0", ""); !strings.Contains(answer, `"value": 7`) {
 		t.Errorf("after the restarts: %s", answer)
