@@ -206,7 +206,6 @@ func newLifecycle(site Site, r *rand.Rand, transcript io.Writer) (*lifecycle, er
 		front:    new(front),
 		name:     pick(r, "", "torture"),
 		mayLeave: map[string]bool{},
-		guarded:  true,
 	}
 	for n := 1; n <= siteHosts; n++ {
 		h := l.addHost(fmt.Sprint("n", n), productionNet, n)

@@ -82,7 +82,6 @@ type operator struct {
 	list     []int64               // the longest that was read
 	metadata map[protocol.NodeID]string
 	late     map[string]bool // metadata and limits of a policy whose requests have failed, and may still take effect
-	guarded  bool            // all machines have this release, and the cluster has its founding id
 	backups  []backupFile
 
 	twinList   []int64

@@ -132,7 +132,7 @@ func (o *operator) rehearseNewCluster(ctx context.Context, r *rand.Rand) error {
 		return err
 	}
 	end := o.stop
-	if r.IntN(2) == 0 && !o.mixed() && o.shape.network != "journal" { // otherwise a crash leaves values out of the folder
+	if r.IntN(2) == 0 && o.shape.network != "journal" { // otherwise a crash leaves values out of the folder
 		end = o.kill
 		system.Sleep(ctx, learnedPatience)
 	}

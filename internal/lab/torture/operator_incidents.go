@@ -73,7 +73,7 @@ func (o *operator) loseFile(ctx context.Context, r *rand.Rand) error {
 // deleteFolder deletes the store of a member that runs.
 func (o *operator) deleteFolder(ctx context.Context, r *rand.Rand) error {
 	m := o.drawVictim(ctx, r)
-	if o.borrow(m); m.earlier || o.get(ctx, m, "/v1/status", nil) != nil {
+	if o.borrow(m); o.get(ctx, m, "/v1/status", nil) != nil {
 		return o.destroy(m)
 	}
 	m.lost = true
@@ -100,7 +100,7 @@ func (o *operator) awaitExit(ctx context.Context, m *machine, what string) error
 // startEmpty starts a member with its first command line on an empty folder, like a container that has lost its volume.
 func (o *operator) startEmpty(ctx context.Context, r *rand.Rand) error {
 	m := o.drawVictim(ctx, r)
-	if err := o.destroy(m); err != nil || !o.guarded {
+	if err := o.destroy(m); err != nil {
 		return err
 	}
 	// A lone founder answers from an empty list until a member dials it (docs/reference/recovery.md, Wiped stores).

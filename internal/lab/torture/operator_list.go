@@ -111,7 +111,7 @@ func (o *operator) importValues(ctx context.Context, r *rand.Rand) error {
 			w.recorder.Info(process, short(errors.Join(err, c.err)))
 		}
 	}
-	if err != nil || !c.ok() || !o.guarded {
+	if err != nil || !c.ok() {
 		return err
 	}
 	twin, err := o.clusterFile([]string{o.twin.address})

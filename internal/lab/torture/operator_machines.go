@@ -47,11 +47,6 @@ func addressesOf[M interface{ at() string }](machines []M) (all []string) {
 	return all
 }
 
-// mixed reports whether a machine has the earlier release, which lacks some guards against mistakes.
-func (o *operator) mixed() bool {
-	return slices.ContainsFunc(o.machines(), func(m *machine) bool { return m.earlier })
-}
-
 func (o *operator) setOf(m *machine) *process.Set {
 	if slices.Contains(o.homes, m) {
 		return o.fleet.Set

@@ -113,9 +113,6 @@ func (o *operator) replace(ctx context.Context, r *rand.Rand) error {
 	if r.IntN(4) == 0 {
 		m = pick(r, o.homes...)
 	}
-	if !o.guarded && (m.address == old.Address || old.ID == neverMember) {
-		return nil
-	}
 	if err := o.prepare(ctx, r, m, ""); err != nil {
 		return err
 	}
@@ -167,11 +164,9 @@ func (o *operator) firstFlags(m *machine) []string {
 }
 
 // changeRelease upgrades or downgrades the machines one after the other, and sometimes stops halfway.
-// Commands always come from this build. Until all machines are upgraded, the operator avoids the
-// mistakes that only this release refuses (o.guarded).
+// Commands always come from this build.
 func (o *operator) changeRelease(ctx context.Context, r *rand.Rand) error {
 	toEarlier := !pick(r, o.homes...).earlier && r.IntN(2) == 0
-	o.guarded = false
 	machines := shuffled(r, o.machines())
 	for _, m := range machines[:pick(r, len(machines), 1+r.IntN(len(machines)))] {
 		if m.earlier == toEarlier {

@@ -55,7 +55,7 @@ func (o *operator) foundPreloaded(ctx context.Context, r *rand.Rand, m *machine)
 	}
 	o.preload = []string{"--preload", strconv.Itoa(len(o.list))}
 	flags := o.firstFlags(m)
-	if !m.earlier && r.IntN(2) == 0 {
+	if r.IntN(2) == 0 {
 		if err := errors.Join(try("--init"), o.stop(m)); err != nil {
 			return err
 		}

@@ -103,9 +103,6 @@ func (o *operator) repairFromWrongSource(ctx context.Context, r *rand.Rand) erro
 		[]string{"restore", o.twinBackup, o.store(m)},
 		[]string{"repair", "rebuild", o.store(m), "--from", pick(r, o.twinBackup, o.twinFolder)},
 	)
-	if !o.guarded { // the command may succeed, but then with an empty store
-		return o.repair(ctx, r, m, m, command...)
-	}
 	if err := o.mustRefuse(ctx, r, append(command, "--cluster", theCluster, "--node", m.address, "--yes")...); err != nil {
 		return fmt.Errorf("with the list of another cluster: %w", err)
 	}
@@ -118,7 +115,7 @@ func (o *operator) repairNode(ctx context.Context, r *rand.Rand) error {
 	if source == "" || err != nil {
 		return err
 	}
-	if o.guarded && r.IntN(4) == 0 {
+	if r.IntN(4) == 0 {
 		source = pick(r, o.twinBackup, o.twinFolder)
 	}
 	return o.reissue(ctx, r, o.drawPatient(r), "rebuild", "--from", source)

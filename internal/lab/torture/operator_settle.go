@@ -295,7 +295,6 @@ func (o *operator) checkMembers(ctx context.Context, r *rand.Rand) error {
 			return err
 		}
 	}
-	o.guarded = !o.mixed()
 	if err := o.process(o.twin).Unexpected(); err != nil {
 		return fmt.Errorf("%w from the second cluster: %w", errLostMajority, err)
 	}

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"paxos/internal/lab/fault"
 	"paxos/internal/lab/local/servers"
 )
 
@@ -34,7 +33,7 @@ type Options struct {
 	// Program is the program that runs as the members for workload KV. It must
 	// implement the interface described in docs/internals/torture.md, "Your own program".
 	Program string
-	// Earlier is a build of an earlier release, of Program or else of Binary.
+	// Earlier is a build of the previous release, of Program or else of Binary.
 	// The nemesis operator upgrades and downgrades the members with it.
 	Earlier string
 
@@ -118,8 +117,6 @@ func (o *Options) check() error {
 		return fmt.Errorf("nemesis %s: use --workload %s, %s or %s", operatorName, Append, Register, KV)
 	case o.Earlier != "" && !o.operated():
 		return fmt.Errorf("--earlier goes with --nemesis %s only", operatorName)
-	case o.Earlier != "" && (slices.Contains(o.Nemeses, fault.Damage) || slices.Contains(o.Nemeses, fault.WipeMajority)):
-		return fmt.Errorf("--earlier: leave out the nemeses %s and %s, whose checks earlier releases fail", fault.Damage, fault.WipeMajority)
 	}
 	return errors.Join(resolve("--program", &o.Program), resolve("--earlier", &o.Earlier))
 }

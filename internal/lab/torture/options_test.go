@@ -39,10 +39,6 @@ func TestOptionsThatCanNotBeAreRefused(t *testing.T) {
 			o.Nemeses = []string{"operator"}
 			o.Earlier = "/no-such-release"
 		},
-		`--earlier: leave out`: func(o *Options) {
-			o.Nemeses = []string{"operator", "damage"}
-			o.Earlier = "/bin/sh"
-		},
 		`nemesis operator: use`: func(o *Options) {
 			o.Nemeses = []string{"operator"}
 			o.Workload = Roles

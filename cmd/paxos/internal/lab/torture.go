@@ -98,7 +98,7 @@ func (f *tortureFlags) register(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.Workload, "workload", torture.Append, "`WORKLOAD` of the clients: "+strings.Join(torture.Workloads(), ", "))
 	flags.StringVar(&f.Program, "program", "", "with --workload kv: `PATH` of the program to run as a node")
-	flags.StringVar(&f.Earlier, "earlier", "", "with --nemesis operator: `PATH` of an earlier release of paxos, or of --program, for upgrades and downgrades")
+	flags.StringVar(&f.Earlier, "earlier", "", "with --nemesis operator: `PATH` of the previous release of paxos, or of --program, for upgrades and downgrades")
 	flags.IntVar(&f.Nodes, "nodes", 3, "number `N` of list servers, acceptors, or nodes of the program")
 	flags.IntVar(&f.Concurrency, "concurrency", 8, "number `N` of clients, each with one operation at a time")
 	flags.Float64Var(&f.Rate, "rate", 2000, "at most about `N` operations per second, for all clients together; 0: unlimited")
