@@ -101,7 +101,7 @@ spec:
               app.kubernetes.io/name: paxos
       containers:
         - name: paxos
-          image: registry.example.org/paxos:v0.8.0
+          image: registry.example.org/paxos:v0.9.0
           args:
             - server
             - --cluster=/etc/paxos/servers

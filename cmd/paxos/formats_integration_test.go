@@ -18,7 +18,7 @@ func TestAListServerTrimsTheStoresAndBackupsOfLaterFormats(t *testing.T) {
 	t.Parallel()
 	const address = "127.77.0.1:5003"
 	var fixtures []string
-	for _, name := range []string{"48c2d5a3", "trimmed", "batches", "1e35144e", "founded", "learned", "erased", "sections", "50ec0114", "322d37d8", "df174300", "ca40d62a"} {
+	for _, name := range []string{"48c2d5a3", "trimmed", "batches", "1e35144e", "founded", "learned", "erased", "sections", "50ec0114", "322d37d8", "df174300", "ca40d62a", "44c0b353"} {
 		fixtures = append(fixtures, compat.Unpack(t, name)) // all locks, because they share the address
 	}
 	for _, fixture := range fixtures {

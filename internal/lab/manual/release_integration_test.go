@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,34 +27,17 @@ type edit struct{ file, old, new string }
 var deliberateBreaks = []struct {
 	step string
 	edit edit
-}{
-	{"`engine.VerifyBackup`", edit{"engine/example_backup_test.go", `"paxos/recovery/backup"`, ""}},
-	{"`engine.VerifyBackup`", edit{"engine/example_backup_test.go", "backup.Verify(", "engine.VerifyBackup("}},
-}
-
-// setupEdits make the helpers of the Examples call testdata/release/setup. They change no Example's body.
-var setupEdits = []edit{
-	{"engine/example_test.go", `"paxos/internal/lab/local/servers"`, `"user/setup"`},
-	{"engine/example_test.go", `free, err := servers.FreeAddresses(1)
-	if err != nil {
-		log.Fatal(err)
-	}
-	return free[0]`, "return setup.Address()"},
-	{"server/listclient/example_test.go", `"net/http/httptest"`, ""},
-	{"server/listclient/example_test.go", `"strings"`, ""},
-	{"server/listclient/example_test.go", `"paxos/server"`, ""},
-	{"server/listclient/example_test.go", `"paxos/server/servertest"`, `"user/setup"`},
-	{"server/listclient/example_test.go", `s := httptest.NewServer(server.New(server.Options{Engine: servertest.New()}).Handler())
-	return listclient.Config{Servers: []string{strings.TrimPrefix(s.URL, "http://")}}, s.Close`, "return setup.Cluster()"},
-}
+}{}
 
 // releasedRuns has the way to run each folder of examples/: the page of the release that runs it, or a script and its output.
 var releasedRuns = map[string]struct{ page, script, output string }{
-	"kv":     {page: "examples/kv/README.md"},
-	"seats":  {page: "docs/servers/building.md"},
-	"outbox": {page: "docs/servers/building.md"},
-	"hello":  {script: `go run ./examples/hello "my first value"`, output: "node 1 has 1 text\nnode 3 reads [\"my first value\"]\n"},
-	"shards": {script: `go run ./examples/shards > shards.out; grep -c ' moved ' shards.out`, output: "16\n"}, // it fails if a key is lost
+	"kv":        {page: "examples/kv/README.md"},
+	"seats":     {page: "docs/servers/building.md"},
+	"outbox":    {page: "docs/servers/building.md"},
+	"crashtest": {script: `go test -count=1 -vet=off ./examples/crashtest`},
+	"raftfsm":   {script: `go test -C examples/raftfsm -count=1 -vet=off`},
+	"hello":     {script: `go run ./examples/hello "my first value"`, output: "node 1 has 1 text\nnode 3 reads [\"my first value\"]\n"},
+	"shards":    {script: `go run ./examples/shards > shards.out; grep -c ' moved ' shards.out`, output: "16\n"}, // it fails if a key is lost
 	"minimal": {script: `go build -o minimal ./examples/minimal
 		for id in 1 2 3; do echo "line $id" | ./minimal -id $id > minimal.$id & done
 		for id in 1 2 3; do timeout 60 sh -c "until [ \$(wc -l < minimal.$id) = 3 ]; do sleep 0.05; done"; done
@@ -67,19 +51,15 @@ func TestTheProgramsOfTheLastReleaseRun(t *testing.T) {
 	needs.Interpreter(t, "python3")
 	binary, module := build(t), t.TempDir()
 	copyLastRelease(t, module)
-	edits := setupEdits
 	for _, b := range deliberateBreaks {
 		if b.step == "" || !strings.Contains(read(t, "CHANGELOG.md"), b.step) {
 			t.Errorf("the break of %s needs its step in CHANGELOG.md, which lacks %q", b.edit.file, b.step)
 		}
-		edits = append(edits, b.edit)
-	}
-	for _, e := range edits {
-		e.apply(t, module)
+		b.edit.apply(t, module)
 	}
 	requireThisSource(t, module)
 
-	runs := map[string]*doctest.Page{"Examples": scriptPage("Examples", "go test -count=1 -vet=off -p 1 ./...", "")}
+	runs := map[string]*doctest.Page{"Examples": scriptPage("Examples", "go test -count=1 -vet=off -p 1 $(go list ./... | grep -v /examples/)", "")}
 	examples, err := os.ReadDir(filepath.Join(module, "examples"))
 	ensure.NoError(t, err)
 	for _, example := range examples {
@@ -104,7 +84,11 @@ func TestTheProgramsOfTheLastReleaseRun(t *testing.T) {
 	}
 }
 
-// copyLastRelease copies examples/ without its tests, the files with Example functions, and the pages of the manual.
+// copiedTests are the tests in examples/ that the manual offers to users.
+var copiedTests = []string{"examples/crashtest/kill_test.go", "examples/crashtest/power_test.go", "examples/raftfsm/adapter_test.go"}
+
+// copyLastRelease copies examples/ without its other tests, the files with Example functions, and the pages of the manual.
+// It adds testdata/release, which replaces the Examples' helpers that use internal packages.
 func copyLastRelease(t *testing.T, dir string) {
 	t.Helper()
 	commits := releaseCommits(t)
@@ -123,7 +107,7 @@ func copyLastRelease(t *testing.T, dir string) {
 		ensure.NoError(t, err)
 		wanted := strings.HasPrefix(f.Name, "examples/") || strings.HasPrefix(f.Name, "docs/") && path.Ext(f.Name) == ".md"
 		if strings.HasSuffix(f.Name, "_test.go") {
-			wanted = bytes.Contains(text, []byte("\nfunc Example"))
+			wanted = bytes.Contains(text, []byte("\nfunc Example")) || slices.Contains(copiedTests, f.Name)
 		}
 		if wanted {
 			ensure.NoError(t, os.MkdirAll(filepath.Join(dir, path.Dir(f.Name)), 0o755))
@@ -152,8 +136,10 @@ func requireThisSource(t *testing.T, dir string) {
 	for _, args := range [][]string{
 		{"mod", "init", "user"},
 		{"mod", "edit", "-require=paxos@v0.0.0", "-replace=paxos=" + root(t)},
-		{"list", "-mod=mod", "-deps", "-test", "./..."}, // adds the requirements, which the runs cannot download
-		{"build", "-buildvcs=false", "./examples/..."},  // once, before the runs would each compile the same packages
+		{"list", "-mod=mod", "-deps", "-test", "./..."},                        // adds the requirements, which the runs cannot download
+		{"build", "-buildvcs=false", "./examples/..."},                         // once, before the runs would each compile the same packages
+		{"-C", "examples/raftfsm", "mod", "edit", "-replace=paxos=" + root(t)}, // a module of its own
+		{"-C", "examples/raftfsm", "list", "-mod=mod", "-deps", "-test"},
 	} {
 		cmd := ensure.Tied(t, exec.CommandContext(t.Context(), "go", args...))
 		cmd.Dir = dir

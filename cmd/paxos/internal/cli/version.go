@@ -11,7 +11,7 @@ import (
 )
 
 // sourceRelease is the release that this source will be. Raise it after each release.
-const sourceRelease = "0.8-dev"
+const sourceRelease = "0.9-dev"
 
 // pseudoVersion matches the version that Go makes up for a commit without a tag, and captures the commit.
 var pseudoVersion = regexp.MustCompile(`[-.]\d{14}-([0-9a-f]{12})(\+|$)`)

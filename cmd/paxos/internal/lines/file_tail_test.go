@@ -85,7 +85,7 @@ func TestAFileIsPutAsideOnlyOnceItIsDurable(t *testing.T) {
 }
 
 func TestAFileOfAnEarlierReleaseIsContinued(t *testing.T) {
-	for _, release := range []string{"50ec0114", "322d37d8", "df174300", "ca40d62a"} {
+	for _, release := range []string{"50ec0114", "322d37d8", "df174300", "ca40d62a", "44c0b353"} {
 		r := &rotating{t: t, path: filepath.Join(compat.Unpack(t, release), "output", "values")}
 		var saved position
 		r.must(json.Unmarshal([]byte(r.read(positionSuffix)), &saved))

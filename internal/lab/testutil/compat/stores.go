@@ -39,7 +39,7 @@ import (
 // a node at 127.77.0.1:5004 with one command, whose image reaches beyond it. format13 contains sections: the
 // same files as erased, of a list whose chunks have indexes, in the log and in the database. It also contains 50ec0114,
 // which that release wrote: the same files as 1e35144e, and in output the files of a killed learner's --out with the values 1 to 20.
-// format14 contains 322d37d8, df174300 and ca40d62a, which those releases wrote: the same files as 50ec0114.
+// format14 contains 322d37d8, df174300, ca40d62a and 44c0b353, which those releases wrote: the same files as 50ec0114.
 //
 // format7 contains recovering: the store of an acceptor, acceptor-1, whose log was salvaged. format14
 // also contains unread: the same, but the segment with its two votes only could not be read.

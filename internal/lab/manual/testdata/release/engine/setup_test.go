@@ -1,0 +1,5 @@
+package engine_test
+
+import "user/setup"
+
+var address = setup.Address

@@ -1,0 +1,5 @@
+package listclient_test
+
+import "user/setup"
+
+var cluster = setup.Cluster
