@@ -42,7 +42,7 @@ func TestMain(m *testing.M) {
 
 // ownProcess returns a function that starts nodes as processes, which are killed
 // with SIGKILL. They write their logs to NAME.log.
-func ownProcess(dir string) func(string) (*testNode, error) {
+func ownProcess(t *testing.T, dir string) func(string) (*testNode, error) {
 	return func(name string) (*testNode, error) {
 		log, err := os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 		if err != nil {
@@ -143,7 +143,7 @@ func TestNodesThatAreKilledLoseNothing(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			t.Cleanup(func() { checkLogs(t, dir) }) // after the nodes have ended, and also after t.Fatal
-			survives(t, started(t, nodes, ownProcess(dir)), model == judge.Append)
+			survives(t, started(t, nodes, ownProcess(t, dir)), model == judge.Append)
 		})
 	}
 }

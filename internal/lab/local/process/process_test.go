@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paxos/internal/lab/testutil/ensure"
 	"paxos/internal/sys/system"
 )
 
@@ -214,7 +215,7 @@ func TestACommandAroundIt(t *testing.T) {
 
 func TestChildrenDieWithTheirParent(t *testing.T) {
 	needsLinux(t, "it ends the children of a killed process")
-	parent := exec.Command(os.Args[0])
+	parent := ensure.Tied(t, exec.Command(os.Args[0]))
 	parent.Env = append(os.Environ(), beParent+"="+t.TempDir())
 	out, err := parent.StdoutPipe()
 	if err != nil {

@@ -1,6 +1,7 @@
 package ensure
 
 import (
+	"os"
 	"os/exec"
 	"testing"
 )
@@ -17,7 +18,9 @@ func Tied(t testing.TB, cmd *exec.Cmd) *exec.Cmd {
 // It returns the id of the watcher that waits for this, which leads a process group.
 func AtEnd(t testing.TB, command ...string) (group int) {
 	t.Helper()
-	watcher := exec.Command("/bin/sh", append([]string{"-c", `read _; "$@"`, "sh"}, command...)...)
+	const script = `trap '' INT TERM HUP; read _; "$@"` // a test may send these signals to the whole group
+	watcher := exec.Command("/bin/sh", append([]string{"-c", script, "sh"}, command...)...)
+	watcher.Env = []string{"PATH=" + os.Getenv("PATH")} // a test may find its own processes by a variable
 	joinGroup(watcher, 0)
 
 	// Only this process has the other end of the pipe, and the kernel closes it however the process ends.
