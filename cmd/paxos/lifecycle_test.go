@@ -33,7 +33,7 @@ var (
 func TestLifecycle(t *testing.T) {
 	count := *sequences
 	if count == 0 {
-		count = size.Among[uint64](4, 12, 40)
+		count = size.Among[uint64](8, 12, 40)
 	}
 	for seed := *firstSequence; seed < *firstSequence+count; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -10,8 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"paxos/cmd/paxos/internal/cli"
 	"paxos/internal/lab/local/servers"
@@ -40,16 +38,6 @@ func TestWithoutAMajorityTheSilentServersAreNamed(t *testing.T) {
 		} {
 			failsWith(t, cli.ExitFailed, arguments(args+" --timeout 3", "FILE", file), want)
 		}
-	})
-}
-
-// inSimulatedTime runs commands against impatient servers. The clock stands still while a goroutine waits for the network.
-// So a timeout passes only in the pauses between attempts, and no response can be too late.
-func inSimulatedTime(t *testing.T, commands func(*testing.T)) {
-	now := time.Now()
-	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(time.Until(now)) // the clock starts in 2000, when no certificate is valid
-		commands(t)
 	})
 }
 

@@ -18,6 +18,7 @@ import (
 	"paxos/internal/folder/datadir"
 	"paxos/internal/folder/rebuilds"
 	"paxos/internal/lab/local/servers"
+	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/needs"
 	"paxos/list"
 	"paxos/protocol"
@@ -65,7 +66,7 @@ func hasMode(t *testing.T, path string, want fs.FileMode) {
 }
 
 func TestWhatServersAndRepairsCreateIsClosedToOthers(t *testing.T) {
-	simulate(t, func(t *testing.T) {
+	testbed.Test(t, func(t *testing.T) {
 		withoutUmask(t)
 		s := serve(t, servers.Options{Args: []string{"--auto-rebuild"}})
 		files := t.TempDir()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"paxos/cmd/paxos/internal/cli"
@@ -251,4 +252,14 @@ func (f *features) argument(word string, member int, address, created, timeout s
 		word = freeAddress(f.t)
 	}
 	return []string{word}
+}
+
+// inSimulatedTime runs commands against impatient servers. The clock stands still while a goroutine waits for the network.
+// So a timeout passes only in the pauses between attempts, and no response can be too late.
+func inSimulatedTime(t *testing.T, commands func(*testing.T)) {
+	now := time.Now()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(now)) // the clock starts in 2000, when no certificate is valid
+		commands(t)
+	})
 }

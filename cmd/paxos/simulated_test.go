@@ -14,7 +14,7 @@ import (
 )
 
 // simulate runs a test in simulated time, in parallel with others. Its commands and servers use a simulated network.
-// The test may call neither t.Run nor t.Parallel. One that changes the working folder calls testbed.Test instead.
+// The test may call neither t.Run nor t.Parallel. One that changes the working folder or the umask calls testbed.Test instead.
 func simulate(t *testing.T, test func(t *testing.T)) {
 	t.Helper()
 	t.Parallel()
