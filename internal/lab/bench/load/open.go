@@ -7,10 +7,18 @@ import (
 	"time"
 )
 
+// sleeper is an *Alarm, except in tests with a simulated clock.
+type sleeper interface {
+	SleepUntil(time.Time) error
+	Close() error
+}
+
+var newSleeper = func() (sleeper, error) { return NewAlarm() }
+
 // arrive calls begin for each arrival of an open loop, when it is due. If begin blocks,
 // later arrivals are late, but keep their due times.
 func arrive(ctx context.Context, p Phase, m *Meter, begin func(i uint64, due time.Time) error) error {
-	alarm, err := NewAlarm()
+	alarm, err := newSleeper()
 	if err != nil {
 		return err
 	}

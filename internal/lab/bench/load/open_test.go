@@ -5,19 +5,29 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
+
+type simulatedAlarm struct{}
+
+func (simulatedAlarm) SleepUntil(t time.Time) error {
+	time.Sleep(time.Until(t))
+	return nil
+}
+
+func (simulatedAlarm) Close() error { return nil }
 
 // bothLoops runs a test with Run and with RunAhead.
 func bothLoops(t *testing.T, test func(t *testing.T, run func(Phase, func() error) (Result, error))) {
 	t.Run("Run", func(t *testing.T) {
 		test(t, func(p Phase, do func() error) (Result, error) {
-			return Run(t.Context(), p, func(context.Context, int, []byte) error { return do() })
+			return Run(context.Background(), p, func(context.Context, int, []byte) error { return do() })
 		})
 	})
 	t.Run("RunAhead", func(t *testing.T) {
 		test(t, func(p Phase, do func() error) (Result, error) {
-			return RunAhead(t.Context(), p, Async[int]{
+			return RunAhead(context.Background(), p, Async[int]{
 				Begin: func([]byte) (int, error) { return 0, nil },
 				Wait:  func(context.Context, int) error { return do() },
 			})
@@ -26,14 +36,20 @@ func bothLoops(t *testing.T, test func(t *testing.T, run func(Phase, func() erro
 }
 
 func TestAStalledSystemIsChargedForEveryArrival(t *testing.T) {
+	defer func(real func() (sleeper, error)) { newSleeper = real }(newSleeper)
+	newSleeper = func() (sleeper, error) { return simulatedAlarm{}, nil }
 	bothLoops(t, func(t *testing.T, run func(Phase, func() error) (Result, error)) {
 		p := Phase{Rate: 50_000, InFlight: 1, Bytes: 1, Duration: 20 * time.Millisecond}
 		var calls atomic.Uint64
-		r, err := run(p, func() error {
-			if calls.Add(1) == 1 {
-				time.Sleep(2 * p.Duration)
-			}
-			return nil
+		var r Result
+		var err error
+		synctest.Test(t, func(*testing.T) { // a slow machine would give up on the arrivals before the stall
+			r, err = run(p, func() error {
+				if calls.Add(1) == 1 {
+					time.Sleep(2 * p.Duration)
+				}
+				return nil
+			})
 		})
 		if err != nil {
 			t.Fatal(err)
