@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"paxos/internal/base/stats"
@@ -106,11 +107,12 @@ func (c *result) found() bool { return c.Err == nil && c.Check != "" }
 // the order of chosen.
 func (s *settings) searchEach(ctx context.Context, program string, chosen []mutant, known record) []result {
 	catches := make([]result, len(chosen))
+	var clean cleanRuns
 	var hunts errgroup.Group
 	hunts.SetLimit(max(s.workers, 1))
 	for i, m := range chosen {
 		hunts.Go(func() error {
-			catches[i] = s.search(ctx, program, m, known[m.Name].Seed)
+			catches[i] = s.search(ctx, program, &clean, m, known[m.Name].Seed)
 			fmt.Fprintln(os.Stderr, &catches[i])
 			return nil
 		})
@@ -120,14 +122,14 @@ func (s *settings) searchEach(ctx context.Context, program string, chosen []muta
 }
 
 // search runs seeds until one catches the bug.
-func (s *settings) search(ctx context.Context, program string, m mutant, was uint64) result {
+func (s *settings) search(ctx context.Context, program string, clean *cleanRuns, m mutant, was uint64) result {
 	began := time.Now()
 	c := result{mutant: m, Was: was}
 	if s.check && was != 0 {
-		c.try(ctx, program, was, was)
+		c.try(ctx, program, clean, was, was)
 	}
 	for from := uint64(1); c.Err == nil && c.Check == "" && from <= s.most; from = c.Seed + 1 {
-		if c.try(ctx, program, from, s.most); c.Seed == 0 {
+		if c.try(ctx, program, clean, from, s.most); c.Seed == 0 {
 			break
 		}
 	}
@@ -136,16 +138,27 @@ func (s *settings) search(ctx context.Context, program string, m mutant, was uin
 }
 
 // try runs seeds until one fails. A failure does not count if the seed also fails without the bug.
-func (c *result) try(ctx context.Context, program string, from, to uint64) {
+func (c *result) try(ctx context.Context, program string, clean *cleanRuns, from, to uint64) {
 	if c.outcome, c.Err = runPlanted(ctx, program, c.mutant, from, to); c.Err != nil || c.Check == "" {
 		return
 	}
-	right := c.mutant
-	right.Name = ""
-	without, err := runPlanted(ctx, program, right, c.Seed, c.Seed)
+	without, err := clean.run(ctx, program, c.mutant, c.Seed)
 	if c.Err = err; without.Check != "" {
 		c.Check = ""
 	}
+}
+
+// cleanRuns runs seeds without a bug, and each only once, because many bugs are caught by the same seed.
+type cleanRuns struct {
+	runs sync.Map // of func() (outcome, error), by seed, shape and faults
+}
+
+// run returns the outcome of a seed with the shape and faults of m, but without its bug.
+func (c *cleanRuns) run(ctx context.Context, program string, m mutant, seed uint64) (outcome, error) {
+	m.Name = ""
+	key := fmt.Sprintf("%d %q %q", seed, m.Shape, m.Faults)
+	once, _ := c.runs.LoadOrStore(key, sync.OnceValues(func() (outcome, error) { return runPlanted(ctx, program, m, seed, seed) }))
+	return once.(func() (outcome, error))()
 }
 
 // patience is the time limit for one call of runPlanted, because a bug may cause an endless run.
