@@ -45,7 +45,7 @@ javascript-check: build ## lint all JavaScript, check its types, and run a clien
 portable: ## check the builds for macOS, the BSDs, Windows and js/wasm
 	bash .ci/portable
 
-test: ## the first tier of tests, which needs only Go; sweeps take a sample of their cases (TEST_SIZE=medium: as in CI; full: all)
+test: ## the first tier of tests, which needs only Go; sweeps take a sample of their cases (TEST_SIZE=medium: more; full: all)
 	go test ./...
 
 integration: ## both tiers of tests; those that need root or another program are skipped without it

@@ -25,7 +25,7 @@ jobs:
       - id: list
         shell: bash
         run: |
-          names=$(bash .ci/run --help | awk '/^  / { print $1 }' | jq --raw-input --null-input --compact-output '[inputs]')
+          names=$(bash .ci/run --help | awk '/^  / && !wide { print $1 } /"wide"/ { wide = 1 }' | jq --raw-input --null-input --compact-output '[inputs]')
           echo "names=$names" >>"$GITHUB_OUTPUT"
 
   stage:

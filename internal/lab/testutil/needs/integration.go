@@ -66,7 +66,7 @@ func Namespaces(t testing.TB, programs ...string) {
 	Programs(t, programs...)
 }
 
-// LongRun skips the test with -short, because it runs real processes for seconds. CI
+// LongRun skips the test with -short, because it runs real processes for seconds. .ci/race
 // uses -short with the race detector, under which such runs would take too long.
 func LongRun(t testing.TB) {
 	t.Helper()

@@ -1,8 +1,8 @@
 // Package size selects how many of its seeds or cases a sweep takes. TEST_SIZE names one of three sizes:
 //
-//   - small, the default: a sample. No test is skipped.
-//   - medium, as in CI: all cases of a short sweep, and a sample of a long one.
-//   - full, as in `make soak`: all cases.
+//   - small, the default, as in CI: a sample. No test is skipped.
+//   - medium, as in the soak's stage wide: all cases of a short sweep, and a sample of a long one.
+//   - full, as in its stage tests: all cases.
 //
 // Use it only for cases that are alike. Cases that each make a claim of their own belong in every run.
 //

@@ -5,7 +5,7 @@ import (
 	"os"
 )
 
-// Among returns the value for the selected size. It is for a sweep that is too long for CI.
+// Among returns the value for the selected size. It is for a sweep that is too long for the medium size.
 // It panics if TEST_SIZE has an unknown value, so that a typing error does not shrink the tests unnoticed.
 func Among[T any](small, medium, full T) T {
 	switch value := os.Getenv("TEST_SIZE"); value {
