@@ -18,7 +18,6 @@ import (
 
 	"paxos/internal/lab/history"
 	"paxos/internal/lab/history/judge"
-	"paxos/internal/lab/testutil/ensure"
 )
 
 // Use these flags for a longer test:
@@ -42,14 +41,14 @@ func TestMain(m *testing.M) {
 
 // ownProcess returns a function that starts nodes as processes, which are killed
 // with SIGKILL. They write their logs to NAME.log.
-func ownProcess(t *testing.T, dir string) func(string) (*testNode, error) {
+func ownProcess(dir string) func(string) (*testNode, error) {
 	return func(name string) (*testNode, error) {
 		log, err := os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 		if err != nil {
 			return nil, err
 		}
 		defer log.Close()
-		cmd := ensure.Tied(t, exec.Command(os.Args[0]))
+		cmd := exec.Command(os.Args[0])
 		cmd.Stderr, cmd.Env = log, append(os.Environ(), beNode+"="+dir)
 		in, err := cmd.StdinPipe()
 		if err != nil {
@@ -143,7 +142,7 @@ func TestNodesThatAreKilledLoseNothing(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			t.Cleanup(func() { checkLogs(t, dir) }) // after the nodes have ended, and also after t.Fatal
-			survives(t, started(t, nodes, ownProcess(t, dir)), model == judge.Append)
+			survives(t, started(t, nodes, ownProcess(dir)), model == judge.Append)
 		})
 	}
 }
