@@ -16,6 +16,7 @@ import (
 
 	"paxos/cmd/paxos/internal/cli"
 	servercmd "paxos/cmd/paxos/internal/servers"
+	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testutil/compat"
 	"paxos/internal/lab/testutil/needs"
@@ -28,6 +29,19 @@ func (s serving) add(count int) {
 		_, err := s.Add()
 		ok(s.t, err)
 	}
+}
+
+// startOther starts a server that is not one of the cluster's, or not with its flags.
+func (s serving) startOther(file, address, dir string, flags ...string) *process.Process {
+	s.t.Helper()
+	p, err := s.Set.Start(process.Spec{
+		Name:  "the server of " + dir,
+		Args:  append([]string{"server", "--cluster", file, "--node", address, "--data-dir", dir, "--reserve", "0"}, flags...),
+		Store: dir,
+		Log:   filepath.Join(s.t.TempDir(), "log"),
+	})
+	ok(s.t, err)
+	return p
 }
 
 // naming creates a cluster file that names only some servers.

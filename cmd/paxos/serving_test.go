@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -17,7 +16,6 @@ import (
 	"testing"
 
 	"paxos/cmd/paxos/internal/cli"
-	"paxos/internal/lab/local/process"
 	"paxos/internal/lab/local/servers"
 	"paxos/internal/lab/testbed"
 	"paxos/internal/lab/testutil/ensure"
@@ -68,19 +66,6 @@ func newServing(t *testing.T, o servers.Options) serving {
 	ok(t, err)
 	t.Cleanup(c.Close)
 	return serving{c, t, ctx}
-}
-
-// startOther starts a server that is not one of the cluster's, or not with its flags.
-func (s serving) startOther(file, address, dir string, flags ...string) *process.Process {
-	s.t.Helper()
-	p, err := s.Set.Start(process.Spec{
-		Name:  "the server of " + dir,
-		Args:  append([]string{"server", "--cluster", file, "--node", address, "--data-dir", dir, "--reserve", "0"}, flags...),
-		Store: dir,
-		Log:   filepath.Join(s.t.TempDir(), "log"),
-	})
-	ok(s.t, err)
-	return p
 }
 
 // startAndAwaitAll starts the servers, and waits until each is ready. A majority is
