@@ -21,7 +21,8 @@ type Simulation interface {
 // ErrFailed matches the error of a simulated process whose exit code is not 0.
 var ErrFailed = errors.New("exit status")
 
-// NewSimulatedSet is NewSet for simulated processes. They have no ID, and can only be stopped or killed.
+// NewSimulatedSet returns an empty Set whose processes run inside this one. They have no ID, and can only be stopped or killed.
+// The caller must call Close.
 func NewSimulatedSet(simulation Simulation) *Set {
 	s := NewSet()
 	s.pollEvery = 20 * time.Millisecond // simulated waiting is free, but each poll is not
