@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -145,5 +146,23 @@ func TestStandardInputIsOpenedOnce(t *testing.T) {
 	files = NewFiles(strings.NewReader("text"))
 	if _, err := files.ReadText(Stdin, 3); err == nil || !strings.Contains(err.Error(), "standard input: larger than 3 bytes") {
 		t.Errorf("larger than it may be: %v", err)
+	}
+}
+
+func TestOnlyTheMinusOfACommandIsStandardInput(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile(Stdin, []byte("file"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	command := NewFiles(strings.NewReader("input"))
+	for _, c := range []struct {
+		files      *Files
+		name, want string
+	}{{command, "./-", "file"}, {command, Stdin, "input"}, {nil, Stdin, "file"}} {
+		c.files.Rewind()
+		if text, err := c.files.ReadText(c.name, 10); err != nil || string(text) != c.want {
+			t.Errorf("%s has %q, %v; want %q", c.name, text, err, c.want)
+		}
 	}
 }
